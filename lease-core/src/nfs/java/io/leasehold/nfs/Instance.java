@@ -18,16 +18,7 @@ final class Instance implements AutoCloseable {
 
     Instance(String client, String directory, History history) throws IOException {
         this.client = client;
-        this.process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        InstanceProgram.class.getName(),
-                        Path.of("/", client, directory).toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        this.process = launch(InstanceProgram.class, Path.of("/", client, directory));
         Thread reader = new Thread(() -> process.inputReader(StandardCharsets.UTF_8)
                 .lines()
                 .forEach(line -> {
@@ -39,6 +30,19 @@ final class Instance implements AutoCloseable {
                 }));
         reader.setDaemon(true);
         reader.start();
+    }
+
+    static Process launch(Class<?> program, Path directory) throws IOException {
+        return new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        program.getName(),
+                        directory.toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 
     String client() {

@@ -166,7 +166,7 @@ final class NfsScenarios {
         }
     }
 
-    private static void await(String event, Callable<Boolean> condition) throws Exception {
+    static void await(String event, Callable<Boolean> condition) throws Exception {
         long startNs = System.nanoTime();
         while (!condition.call()) {
             if (System.nanoTime() - startNs > Instance.TIMEOUT.toNanos()) {
@@ -176,7 +176,7 @@ final class NfsScenarios {
         }
     }
 
-    private static void shell(String command) throws IOException, InterruptedException {
+    static void shell(String command) throws IOException, InterruptedException {
         if (new ProcessBuilder("sh", "-ec", command).inheritIO().start().waitFor() != 0) {
             throw new IOException("Command failed: " + command);
         }

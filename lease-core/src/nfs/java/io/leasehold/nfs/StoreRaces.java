@@ -114,7 +114,7 @@ final class StoreRaces {
         return Long.parseLong(session.entries().getOrDefault("counter", "0"));
     }
 
-    private static void require(boolean condition, String failure) {
+    static void require(boolean condition, String failure) {
         if (!condition) {
             throw new AssertionError(failure);
         }
