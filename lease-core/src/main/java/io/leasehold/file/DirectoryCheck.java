@@ -229,14 +229,14 @@ final class DirectoryCheck {
         directory.markerId();
         long highest = EpochDirectory.highest(directory.epochs());
         if (highest > 0) {
-            directory.read(highest, 1);
+            directory.readFile(highest, 1);
         }
         // Uses the same operations as a claim and a renewal.
         Path probe = path.resolve(".0." + UUID.randomUUID() + ".tmp");
         WholeFiles whole = new WholeFiles(path, files);
         try {
             whole.create(0, probe, new byte[] {1});
-            whole.replace(0, probe, new byte[] {2});
+            whole.replaceUnsynced(0, probe, new byte[] {2});
         } finally {
             files.delete(probe);
         }

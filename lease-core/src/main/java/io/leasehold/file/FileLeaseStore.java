@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each epoch has its own file, so no term has two writers. The epoch is part of the file's name, so lost or damaged
  * contents can't lower it.
  *
- * <p>The file system must create links or files exclusively, rename atomically, and list the files that other hosts
- * have created. NFS does so with its default mount options, because this store opens and reads every file and
+ * <p>The file system must create links or files exclusively, replace them by renaming, and list the files that other
+ * hosts have created. NFS does so with its default mount options, because this store opens and reads every file and
  * directory. The mount option {@code nocto} and an {@code async} export break these requirements.
  *
  * <p>Each file records the inode of its directory, because a copy of the directory may lack the newest terms. In a
@@ -90,7 +90,8 @@ public final class FileLeaseStore implements LeaseStore {
     public LeaseSnapshot read() throws LeaseStoreException {
         try {
             String id = markerId();
-            long highest = EpochDirectory.highest(directory.epochs());
+            NavigableSet<Long> epochs = directory.epochs();
+            long highest = EpochDirectory.highest(epochs);
             if (highest == 0) {
                 return LeaseSnapshot.empty(id);
             }
@@ -100,7 +101,7 @@ public final class FileLeaseStore implements LeaseStore {
             }
             byte[] contents = directory.read(highest, FILE_LIMIT);
             if (contents == null) {
-                throw new LeaseStoreException(directory.file(highest) + " was deleted while the lease was read");
+                return snapshotOfAnchor(id, highest, epochs);
             }
             directory.mixed().requireNoRival(contents, FILE_LIMIT);
             return snapshot(id, highest, contents);
@@ -174,7 +175,7 @@ public final class FileLeaseStore implements LeaseStore {
     private WriteOutcome claim(LeaseSnapshot expected, LeaseRecord next) throws IOException {
         long epoch = next.epoch();
         long identity = directory.identity();
-        if (expected.epoch() > 0 && !expected.contents().endsWith(" " + identity)) {
+        if (expected.epoch() > 0 && !LeaseContents.isOfDirectory(expected.contents(), identity)) {
             // A claim would make a copy look like an original.
             return WriteOutcome.SUPERSEDED;
         }
@@ -182,9 +183,9 @@ public final class FileLeaseStore implements LeaseStore {
         if (!directory.create(epoch, Json.write(next, identity))) {
             return WriteOutcome.SUPERSEDED;
         }
-        NavigableSet<Long> epochs = directory.epochs();
+        NavigableSet<Long> epochs = directory.epochsAsLeader(epoch);
         long predecessor = EpochDirectory.highest(epochs.headSet(epoch, false));
-        if (predecessor != expected.epoch() || !contents(predecessor).equals(expected.contents())) {
+        if (predecessor != expected.epoch() || !contents(predecessor, epochs).equals(expected.contents())) {
             return WriteOutcome.SUPERSEDED;
         }
         WriteOutcome outcome = outcome(expected, epoch, epochs);
@@ -292,12 +293,37 @@ public final class FileLeaseStore implements LeaseStore {
         }
     }
 
+    /**
+     * A term with only its anchor was deleted, or its claim is incomplete. Older releases don't see it, so a lower term
+     * may go on. The anchor's claim is the record only while it outlasts that term.
+     */
+    private LeaseSnapshot snapshotOfAnchor(@Nullable String id, long epoch, NavigableSet<Long> epochs)
+            throws IOException, LeaseStoreException {
+        byte[] anchor = directory.readAnchor(epoch, FILE_LIMIT);
+        if (anchor == null) {
+            throw new LeaseStoreException(directory.file(epoch) + " was deleted while the lease was read");
+        }
+        LeaseRecord claim =
+                anchor.length == 0 ? null : snapshot(id, epoch, anchor).record();
+        String text = contentsBelow(epoch, epochs);
+        LeaseSnapshot unknown = new LeaseSnapshot(id, epoch, text, null, longestTtlBelow(epoch));
+        LeaseRecord lower = LeaseContents.of(unknown).recordEvenIfCopied();
+        return claim != null && (lower == null || outlasts(claim, lower))
+                ? new LeaseSnapshot(id, epoch, text, claim, claim.ttl())
+                : unknown;
+    }
+
+    private static boolean outlasts(LeaseRecord claim, LeaseRecord lower) {
+        return claim.ttl().compareTo(lower.ttl()) >= 0 && !claim.expiresAt().isBefore(lower.expiresAt());
+    }
+
     /** Estimates the ttl of an unreadable epoch from the epochs before it. */
     private Duration longestTtlBelow(long epoch) throws IOException {
         Duration longest = Duration.ZERO;
         int reads = 0;
         for (long older : directory.epochs().headSet(epoch, false).descendingSet()) {
-            LeaseRecord record = readLeniently(older);
+            byte[] contents = directory.read(older, FILE_LIMIT);
+            LeaseRecord record = contents == null ? null : parse(contents, older);
             if (record != null && record.ttl().compareTo(longest) > 0) {
                 longest = record.ttl();
             }
@@ -306,11 +332,6 @@ public final class FileLeaseStore implements LeaseStore {
             }
         }
         return longest;
-    }
-
-    private @Nullable LeaseRecord readLeniently(long epoch) throws IOException {
-        byte[] contents = directory.read(epoch, FILE_LIMIT);
-        return contents == null ? null : parse(contents, epoch);
     }
 
     private static @Nullable LeaseRecord parse(byte[] contents, long epoch) {
@@ -328,7 +349,8 @@ public final class FileLeaseStore implements LeaseStore {
         try {
             List<Long> readable = new ArrayList<>();
             for (long old : directory.epochs().headSet(upTo, true)) {
-                if (readLeniently(old) != null) {
+                byte[] contents = directory.readFile(old, FILE_LIMIT);
+                if (contents != null && parse(contents, old) != null) {
                     readable.add(old);
                 }
             }
@@ -350,9 +372,24 @@ public final class FileLeaseStore implements LeaseStore {
         return cause instanceof WrongDirectoryException ? String.valueOf(cause.getMessage()) : cause.toString();
     }
 
-    /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}, or empty if its file is missing. */
-    private String contents(long epoch) throws IOException {
-        byte[] contents = epoch == 0 ? null : directory.read(epoch, FILE_LIMIT);
-        return contents == null ? "" : LeaseContents.encodeFile(contents, directory.identity());
+    /** Returns an epoch's contents in the form of {@link LeaseSnapshot#contents()}. */
+    private String contents(long epoch, NavigableSet<Long> epochs) throws IOException {
+        if (epoch == 0) {
+            return "";
+        }
+        byte[] contents = directory.read(epoch, FILE_LIMIT);
+        return contents == null
+                ? contentsBelow(epoch, epochs)
+                : LeaseContents.encodeFile(contents, directory.identity());
+    }
+
+    private String contentsBelow(long anchored, NavigableSet<Long> epochs) throws IOException {
+        for (long lower : epochs.headSet(anchored, false).descendingSet()) {
+            byte[] contents = directory.read(lower, FILE_LIMIT);
+            if (contents != null) {
+                return LeaseContents.encodeAnchored(lower, contents, directory.identity());
+            }
+        }
+        return LeaseContents.encodeAnchored(0, new byte[0], directory.identity());
     }
 }

@@ -43,7 +43,7 @@ interface FileOperations {
     /** Creates a hard link to an existing file. Fails if the name is taken. */
     void link(Path name, Path existing) throws IOException;
 
-    /** Renames a file over another one, atomically. */
+    /** Renames a file over another one. On NFS, the target can be missing meanwhile: see {@link StandIns}. */
     void move(Path from, Path to) throws IOException;
 
     /** Makes creations, links and renames in a directory durable. */

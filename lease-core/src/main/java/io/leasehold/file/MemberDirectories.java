@@ -61,7 +61,7 @@ record MemberDirectories(Path first, Path inside, FileOperations files) {
     }
 
     private static boolean hasTerm(List<String> names) {
-        return names.stream().anyMatch(TermNames::isTerm);
+        return names.stream().anyMatch(name -> TermNames.isTerm(name) || StandIns.isAnchor(name));
     }
 
     /** A plain listing is cheaper, and can prove a term, but not its absence. */

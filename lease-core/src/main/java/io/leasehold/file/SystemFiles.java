@@ -40,7 +40,7 @@ final class SystemFiles implements FileOperations {
         directoryMode = PosixFilePermissions.fromString(options.groupAccess() ? "rwxrwx---" : "rwx------");
     }
 
-    /** The file stores rely on the atomic renames and exclusive links of POSIX. */
+    /** The file stores rely on the replacing renames and exclusive links of POSIX. */
     @Override
     public void requireSupported(Path directory) {
         if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {

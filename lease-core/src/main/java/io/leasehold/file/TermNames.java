@@ -44,7 +44,10 @@ final class TermNames {
 
     /** The epochs of a partial listing, which can't decide the format. */
     NavigableSet<Long> inKnownFormat(List<String> listing) {
-        return epochs(layout == Layout.FORMAT_1 ? FORMAT_1 : FORMAT_2, listing);
+        Pattern format = layout == Layout.FORMAT_1 ? FORMAT_1 : FORMAT_2;
+        NavigableSet<Long> epochs = epochs(format, listing);
+        epochs.addAll(epochs(format, StandIns.anchoredTerms(listing)));
+        return epochs;
     }
 
     /** Whether the last listing had terms in both formats. See {@link MixedDirectory}. */
@@ -53,11 +56,19 @@ final class TermNames {
     }
 
     /**
-     * Detects the format of a listing, and returns the epochs in that format.
+     * Detects the format of a listing, and returns the epochs that have a file or an anchor in that format. Anchors
+     * decide the format only if no term has a file.
      *
      * @throws WrongDirectoryException if format 2 has appeared beside the format 1 that this process uses
      */
     NavigableSet<Long> select(List<String> listing) throws WrongDirectoryException {
+        List<String> anchored = StandIns.anchoredTerms(listing);
+        NavigableSet<Long> epochs = detect(listing.stream().anyMatch(TermNames::isTerm) ? listing : anchored);
+        epochs.addAll(inKnownFormat(anchored));
+        return epochs;
+    }
+
+    private NavigableSet<Long> detect(List<String> listing) throws WrongDirectoryException {
         NavigableSet<Long> old = epochs(FORMAT_1, listing);
         NavigableSet<Long> current = epochs(FORMAT_2, listing);
         boolean sealed = old.remove(MixedDirectory.SEAL);

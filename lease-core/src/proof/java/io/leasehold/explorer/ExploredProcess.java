@@ -82,6 +82,7 @@ final class ExploredProcess implements Executor {
     private static final long WALL_CLOCK_MS = 1_764_547_200_000L;
 
     private final boolean powerFails;
+    private final boolean hasGaps;
     private final LeaseSettings settings;
     private final List<ExploredReply> replies;
     private final ExploredNames names;
@@ -108,6 +109,7 @@ final class ExploredProcess implements Executor {
 
     /** A process as it is right after its start. */
     ExploredProcess(ExplorerWorld world, Birth birth, List<ExploredReply> replies) {
+        this.hasGaps = world.allowed.containsKey(Allowance.GAPS);
         this.powerFails = world.allowed.containsKey(Allowance.POWER_FAILURES);
         this.settings = world.settings.get(birth.process());
         this.replies = replies;
@@ -268,7 +270,7 @@ final class ExploredProcess implements Executor {
                 && previous.operation() == Operation.LIST
                 && previous.path().equals(request.path().getParent());
         boolean isCleanedUp = ExplorerWorld.STATE.equals(request.path().getParent());
-        return (request.concernsATemporaryFile() && !isCleanedUp)
+        return (request.concernsATemporaryFile() && !isCleanedUp && !hasGaps)
                 || (request.readsTheMarker() && !judges)
                 || (request.operation() == Operation.SYNC && !powerFails);
     }

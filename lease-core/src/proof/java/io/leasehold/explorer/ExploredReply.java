@@ -39,11 +39,11 @@ record ExploredReply(Kind kind, Answer answer) {
         }
     }
 
-    /** The order of names tells nothing; nor do temporary files of the lease, which are cleaned up only ages later. */
+    /** The order of names tells nothing; nor do unread temporary files of the lease, which are cleaned up only ages later. */
     private static Answer withoutWhatNobodyLooksAt(FileRequest request, Answer answer) {
         boolean lease = request.path().equals(ExplorerWorld.LEASE);
         List<String> names = answer.names().stream()
-                .filter(name -> !lease || !FileRequest.isTemporary(name))
+                .filter(name -> !lease || !FileRequest.isUnread(name, answer.names()))
                 .sorted()
                 .toList();
         return new Answer(names, answer.text());

@@ -118,6 +118,7 @@ final class Explorer {
         ExploredView view = view(at, process);
         if (view.request() != null) {
             hears(at, process, view.request(), found);
+            removesTheTarget(at, process, view.request(), found);
         }
         if (view.mayStep()) {
             found.add(does(at, new ExplorerEvent(Kind.STEPS, process), ExploredInput.Kind.STEP, null));
@@ -156,6 +157,19 @@ final class Explorer {
             }
             ExplorerEvent event = new ExplorerEvent(Kind.HEARS, process, outcome.name());
             found.add(follow(at, change, event, new ExploredInput(ExploredInput.Kind.HEARS, done.reply()), cost));
+        }
+    }
+
+    /** The rename is still pending afterwards, so its process can pause, fail or crash in the gap. */
+    private void removesTheTarget(ExploredState at, int process, FileRequest request, List<Successor> found) {
+        if (request.operation() != Operation.MOVE || !may(at, Allowance.GAPS)) {
+            return;
+        }
+        FileRequest removal = new FileRequest(Operation.DELETE, request.path(), null, "", 0);
+        int disk = disks.after(at.disk(), removal, Outcome.SUCCEEDS).disk();
+        if (disk != at.disk()) {
+            Change change = at.change().disk(disk).spend(Allowance.GAPS.slot).goingOn(ExploredState.NOBODY);
+            found.add(new Successor(new ExplorerEvent(Kind.REMOVES_THE_TARGET, process), change.done(), null, 1));
         }
     }
 

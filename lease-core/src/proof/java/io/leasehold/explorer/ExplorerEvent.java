@@ -14,6 +14,7 @@ record ExplorerEvent(Kind kind, int process, String detail) {
         STEPS,
         COMMITS,
         HEARS,
+        REMOVES_THE_TARGET,
         WORK_STOPS,
         GUARD,
         STEPS_DOWN,

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a search begins that starts deep inside of a history. One line is one of: {@code tick}; {@code A}, which takes a step
  * to its end; {@code A until MOVE /lease/term-1.json}, which goes on until it asks for that; {@code A FAILS}, which hears that
- * outcome of what it asked for.
+ * outcome of what it asked for; {@code A COMMITS}, which begins a commit.
  */
 final class ExplorerGuide {
     private final Explorer explorer;
@@ -40,6 +40,8 @@ final class ExplorerGuide {
             while (request(process) != null) {
                 goOn(process, Outcome.SUCCEEDS);
             }
+        } else if (rest.equals(Kind.COMMITS.name())) {
+            take(new ExplorerEvent(Kind.COMMITS, process)::equals);
         } else if (rest.startsWith("until ")) {
             while (!rest.equals("until " + request(process))) {
                 goOn(process, Outcome.SUCCEEDS);

@@ -25,7 +25,9 @@ final class ExplorerWorld {
         EMPTIED(7),
         RESTORED(8),
         GARBLED(9),
-        SEGMENT_GARBLED(10);
+        SEGMENT_GARBLED(10),
+        /** A rename first removes its target, as on NFS. */
+        GAPS(11);
 
         /** Where a state counts it. */
         final int slot;

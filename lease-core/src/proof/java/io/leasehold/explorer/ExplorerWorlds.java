@@ -10,7 +10,30 @@ final class ExplorerWorlds {
 
     /** All of them. */
     static List<ExplorerWorld> all() {
-        return Stream.concat(general().stream(), afterAFreeze().stream()).toList();
+        return Stream.of(general(), afterAFreeze(), withGaps())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Worlds in which a rename can first remove its target. */
+    private static List<ExplorerWorld> withGaps() {
+        return List.of(
+                ExplorerWorld.of("two processes without a state store, renames have gaps", 2, 2)
+                        .allow(Allowance.GAPS, 2)
+                        .allow(Allowance.FAILED_WRITES, 1)
+                        .withoutState(),
+                ExplorerWorld.of("two processes commit, renames have gaps", 2, 2)
+                        .allow(Allowance.GAPS, 2)
+                        .allow(Allowance.COMMITS, 2)
+                        .lasting(2)
+                        .after("A", "B", "A COMMITS", "tick", "tick", "B until MOVE /state/term-2.json"),
+                ExplorerWorld.of("two processes commit, and fail or crash in a gap", 2, 2)
+                        .allow(Allowance.GAPS, 1)
+                        .allow(Allowance.COMMITS, 3)
+                        .allow(Allowance.FAILED_WRITES, 2)
+                        .allow(Allowance.CRASHES, 1)
+                        .lasting(2)
+                        .after("A", "B", "A COMMITS", "A", "A COMMITS", "A until MOVE /state/term-1.json"));
     }
 
     /** Worlds that begin when A's first term is so long over that A may claim its own record at once. */
@@ -29,7 +52,7 @@ final class ExplorerWorlds {
                 ExplorerWorld.of("two processes, the leader was frozen, its rename is under way", 2, 2)
                         .allow(Allowance.FAILED_WRITES, 3)
                         .lasting(6)
-                        .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LANDS_LATER", "A FAILS")
+                        .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LANDS_LATER")
                         .after("tick", "tick", "tick"));
     }
 
@@ -93,7 +116,7 @@ final class ExplorerWorlds {
                 ExplorerWorld.of("two processes, a rename is under way", 2, 2)
                         .allow(Allowance.FAILED_WRITES, 2)
                         .allow(Allowance.MOMENTS, 1)
-                        .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LANDS_LATER", "A FAILS"),
+                        .after("A", "B", "tick", "A until MOVE /lease/term-1.json", "A LANDS_LATER"),
                 ExplorerWorld.of("two processes, a rename has lost its reply and cannot be read back", 4, 4)
                         .allow(Allowance.FAILED_READS, 2)
                         .allow(Allowance.FAILED_WRITES, 2)
@@ -114,7 +137,7 @@ final class ExplorerWorlds {
                                 "tick",
                                 "A until MOVE /lease/term-1.json",
                                 "tick",
-                                "B until LINK /lease/term-2.json")
+                                "B until LINK /lease/term-2.anchor.json")
                         .after("A", "A", "tick", "A", "tick", "A", "B"),
                 ExplorerWorld.of("three processes", 2, 2, 2),
                 ExplorerWorld.of("three processes, everything fails", 2, 2, 2)

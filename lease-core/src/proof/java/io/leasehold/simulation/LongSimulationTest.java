@@ -9,4 +9,10 @@ class LongSimulationTest extends SimulationTest {
     long factor() {
         return 10;
     }
+
+    /** A leader is superseded in only about one of 2,000 histories. */
+    @Override
+    long runsWithFiles() {
+        return 12_000;
+    }
 }

@@ -78,6 +78,7 @@ class OtherUserTest {
         store.initialize();
         assertThat(store.replace(store.read(), claim("root", 7))).isEqualTo(WriteOutcome.CONFIRMED);
         mode(path.resolve(EpochDirectory.MARKER), "rw-r--r--");
+        mode(path.resolve(TermListing.STAMP), "rw-r--r--");
         assertRefused(path, path.resolve("term-7.json"));
     }
 

@@ -66,7 +66,7 @@ class SimulationTest {
 
     @Test
     void everyRuleHoldsInRandomHistoriesWithFiles() throws InterruptedException, ExecutionException {
-        SimulationFigures figures = run("Files", null, factor() * RUNS);
+        SimulationFigures figures = run("Files", null, runsWithFiles());
         if (figures.histories >= RUNS) {
             assertThat(figures.of(Happening.OWN_RECORD_CLAIMED_EARLY)).isPositive();
         }
@@ -92,9 +92,13 @@ class SimulationTest {
         requireThatStoresWereTried(run("ADatabase", DatabaseRecords::new, factor() * RUNS_WITH_DATABASE));
     }
 
-    /** Multiplies the number of histories. */
+    /** Multiplies the number of histories on servers. */
     long factor() {
         return 1;
+    }
+
+    long runsWithFiles() {
+        return RUNS;
     }
 
     static void requireThatStoresWereTried(SimulationFigures figures) {

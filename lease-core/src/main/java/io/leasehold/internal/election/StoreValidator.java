@@ -1,10 +1,12 @@
 package io.leasehold.internal.election;
 
 import io.leasehold.internal.RestoreMark;
+import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.state.StateHead;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.StateVersion;
@@ -160,8 +162,11 @@ public final class StoreValidator {
     private String emptyTheField(LeaseSnapshot found) {
         String lease =
                 "empty the field 'state' in the lease at " + candidate.store().location();
-        return LeaseMemory.isOfFiles(found.leaseId()) && found.epoch() > 0
-                ? lease + ", in term-" + found.epoch() + ".json (named " + found.epoch() + ".json in format 1)."
+        LeaseRecord record = LeaseContents.of(found).recordEvenIfCopied();
+        long epoch = record == null ? found.epoch() : record.epoch();
+        return LeaseMemory.isOfFiles(found.leaseId()) && epoch > 0
+                ? lease + ", in term-" + epoch + ".json (named " + epoch
+                        + ".json in format 1). If that file is missing, see lease-core/docs/recovery.md."
                 : lease + ".";
     }
 

@@ -86,7 +86,7 @@ record ChangeCheck(
         if (record == null || record.state().epoch() == 0) {
             return;
         }
-        long epoch = state.head().epoch();
+        long epoch = state.head().newest().epoch();
         boolean isBehindLeader = SingleInstanceStore.liveHolder(record, Instant.now()) != null
                 && epoch < record.state().epoch();
         String problem = "The state at " + state.location() + " lacks the checkpoints that " + record.holder()

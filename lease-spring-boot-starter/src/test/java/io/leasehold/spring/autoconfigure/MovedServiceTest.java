@@ -73,6 +73,14 @@ class MovedServiceTest {
     }
 
     @Test
+    void aStateWithOnlyItsAnchorWarns(CapturedOutput log) throws IOException {
+        commit("41", "file.path=~/old");
+        service.delete("old/state/term-1.json");
+
+        service.with("file.path=~/old").run(context -> assertThat(log).contains("lacks the checkpoints"));
+    }
+
+    @Test
     void anUnreleasedCopyWithoutItsStateFailsTheStartAsTheOriginalDoes() {
         commit("41", "file.path=~/old", "state.path=~/state");
         service.with("file.path=~/old", "state.path=~/state").run(leader -> {

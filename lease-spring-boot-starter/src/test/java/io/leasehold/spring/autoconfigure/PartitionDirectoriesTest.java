@@ -5,7 +5,9 @@ import static io.leasehold.spring.autoconfigure.FileService.hold;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.file.FileStores;
 import io.leasehold.partition.Partitions;
+import io.leasehold.state.StateStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,5 +91,54 @@ class PartitionDirectoriesTest {
             Files.move(service.path("away"), service.path("feeds#partitions"));
             service.advanceUntil(() -> checkpoints(partitions).equals(List.of("41", "41", "41", "41", "none")));
         });
+    }
+
+    private StateStore state(String directory, String lease) {
+        return FileStores.state(service.path(directory), lease, FileStores.Options.DEFAULTS);
+    }
+
+    private long epochOfRecord() {
+        return state("feeds#partitions/0", "feeds-partition#0").head().epoch();
+    }
+
+    /** A loss is detected once the assignment names the epoch that has opened the record. */
+    private void commitAndAwaitTheAssignment(ApplicationContext context) {
+        commit(context);
+        await().untilAsserted(() -> assertThat(
+                        state("feeds-0/state", "feeds-0").snapshot().get("turn.0"))
+                .endsWith("record " + epochOfRecord()));
+    }
+
+    /** Leaves the anchor, as an operator does who deletes the file that a message names. */
+    private Path moveNewestTermAway() throws IOException {
+        Path term = service.path("feeds#partitions/0/term-" + epochOfRecord() + ".json");
+        Files.move(term, service.path("away"));
+        return term;
+    }
+
+    @Test
+    void aRecordWithOnlyItsAnchorWaitsForItsBackup() throws IOException {
+        instance(true, 4).run(this::commitAndAwaitTheAssignment);
+        Path term = moveNewestTermAway();
+
+        instance(true, 4).run(context -> {
+            Partitions partitions = hold(context, 3);
+            await().untilAsserted(
+                            () -> assertThat(partitions.problems().toString()).contains("is missing"));
+
+            Files.move(service.path("away"), term);
+            service.advanceUntil(() -> checkpoints(partitions).equals(List.of("41", "41", "41", "41")));
+        });
+    }
+
+    @Test
+    void aRecordThatHasLostItsNewestFileIsReportedAsRolledBack(CapturedOutput log) throws IOException {
+        instance(true, 4).run(this::commitAndAwaitTheAssignment);
+        instance(true, 4).run(this::commitAndAwaitTheAssignment);
+        assertThat(moveNewestTermAway()).doesNotExist();
+
+        instance(true, 4).run(context -> hold(context, 4));
+
+        assertThat(log).containsOnlyOnce("its record was rolled back");
     }
 }

@@ -62,8 +62,10 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
             throw new AheadException(store.location(), head.epoch());
         }
         boolean hasToExist = owned.layout() == Layout.RECORD && replacement == null;
+        // The head's epoch can outlast the checkpoints, as a deleted file's anchor does.
+        long stored = head.newest().epoch();
         // Opening would create the record, which would be in the way of its backup.
-        if (hasToExist && head.epoch() == 0) {
+        if (hasToExist && stored == 0) {
             throw new LostException();
         }
         MemberTerm term = owned.term();
@@ -71,12 +73,12 @@ public record PartitionRecord(StateStore store, TransactionalState state) {
         if (hasToExist && session.entries().isEmpty()) {
             throw new LostException();
         }
-        if (hasToExist && head.epoch() < owned.assignment().opened()) {
+        if (hasToExist && stored < owned.assignment().opened()) {
             LOG.warn(
                     "{}: its record was rolled back to epoch {} from epoch {}. The work resumes from these older"
                             + " checkpoints, so some of it may be repeated",
                     owned,
-                    head.epoch(),
+                    stored,
                     owned.assignment().opened());
         }
         TransactionalState state = term.stateIn(owned.toString(), owned.epoch(), session, onSurrender);
