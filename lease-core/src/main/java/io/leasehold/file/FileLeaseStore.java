@@ -188,6 +188,9 @@ public final class FileLeaseStore implements LeaseStore {
         if (predecessor != expected.epoch() || !contents(predecessor, epochs).equals(expected.contents())) {
             return WriteOutcome.SUPERSEDED;
         }
+        if (LeaseContents.hasOnlyAnchor(expected)) {
+            invalidTerms.missing(predecessor);
+        }
         WriteOutcome outcome = outcome(expected, epoch, epochs);
         if (outcome == WriteOutcome.CONFIRMED && epochs.size() > 2 * KEPT_EPOCHS) {
             // The first renewal usually cleans up. So many files mean that many terms have ended without a renewal.

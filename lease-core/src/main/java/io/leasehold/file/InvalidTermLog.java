@@ -26,6 +26,13 @@ final class InvalidTermLog {
         }
     }
 
+    void missing(long epoch) {
+        LOG.warn(
+                "{} is missing: it was deleted, or its claim was interrupted. If the state's file of that epoch was also"
+                        + " deleted, the work resumes from older checkpoints",
+                directory.file(epoch));
+    }
+
     /** Logs only once, because every renewal looks like a copy if the hosts see different inode numbers. */
     void ofOtherInode(long epoch, UnreadableException cause) {
         if (reportedInode) {

@@ -153,7 +153,7 @@ final class Standby {
     /** The ttl of a lost or unreadable record is unknown, so the longest ttl ever seen applies. */
     private long expiresInNs(LeaseSnapshot found, Moment beforeRead, boolean epochsLost) {
         Duration wait = found.record() != null ? found.record().ttl() : memory.longestTtl();
-        if (epochsLost && wait.compareTo(memory.longestTtl()) < 0) {
+        if ((epochsLost || LeaseContents.hasOnlyAnchor(found)) && wait.compareTo(memory.longestTtl()) < 0) {
             wait = memory.longestTtl();
         }
         return wait.toNanos() - (beforeRead.monotonicNs() - seenAtNs);

@@ -82,6 +82,11 @@ public record LeaseContents(Kind kind, @Nullable LeaseRecord recordEvenIfCopied)
         return "anchored(" + epoch + ":" + encodeFile(file, inode) + ")";
     }
 
+    /** Whether the highest term has only its anchor, even if the term below it is damaged. */
+    public static boolean hasOnlyAnchor(LeaseSnapshot lease) {
+        return BELOW_ANCHOR.matcher(lease.contents()).matches();
+    }
+
     /** Whether the contents of a file lease were read in the directory with this inode. */
     public static boolean isOfDirectory(String contents, long inode) {
         return contents.endsWith(" " + inode) || contents.endsWith(" " + inode + ")");

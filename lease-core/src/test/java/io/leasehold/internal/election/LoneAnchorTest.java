@@ -8,6 +8,7 @@ import io.leasehold.ManualClock;
 import io.leasehold.file.FaultyFiles;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
+import io.leasehold.file.LogCapture;
 import io.leasehold.store.LeaseRecords;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStore;
@@ -87,6 +88,38 @@ class LoneAnchorTest {
 
         standby.pass(TTL);
         assertThat(standby.calls).containsExactly("acquired 4");
+    }
+
+    @Test
+    void anAnchorsTtlDoesNotShortenTheWaitForAnOlderReleaseWhoseFileWasDeleted() {
+        failBetweenTheLinks(1);
+        renewAsOlderRelease(1, "PT5M");
+        Contender standby = start("standby");
+        lease.delete(lease.file(1));
+
+        standby.pass(Duration.ofMinutes(5).minus(RENEW));
+        assertThat(standby.store.writes).isZero();
+
+        standby.pass(TTL);
+        assertThat(standby.calls).containsExactly("acquired 2");
+    }
+
+    @Test
+    void aClaimWarnsOfADeletedTerm() {
+        leadAndCommit("first");
+        lease.delete(lease.file(1));
+        state.delete(state.file(1));
+        try (LogCapture log = new LogCapture("io.leasehold.file")) {
+            Contender standby = start("standby");
+            assertThat(log.warnings())
+                    .as("a healthy claim also begins with only its anchor")
+                    .isEmpty();
+
+            standby.pass(TTL.multipliedBy(2));
+
+            assertThat(standby.calls).containsExactly("acquired 2");
+            assertThat(log.warnings()).singleElement().asString().contains("term-1.json is missing");
+        }
     }
 
     @Test
