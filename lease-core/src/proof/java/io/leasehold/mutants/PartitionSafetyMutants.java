@@ -112,8 +112,8 @@ final class PartitionSafetyMutants {
                 changed(
                         "A_STATE_IS_READ_THAT_NOBODY_HAS_SEEDED",
                         "member/ElectedMemberLease.java",
-                        "if (head.newest().epoch() != head.epoch()) {",
-                        "if (head.epoch() < 0) {"),
+                        "if (written != head.epoch() &&",
+                        "if (head.epoch() < 0 &&"),
                 changed(
                         "A_STATE_IS_READ_WHILE_IT_IS_OPENED",
                         "member/ElectedMemberLease.java",

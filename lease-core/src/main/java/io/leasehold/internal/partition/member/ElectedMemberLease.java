@@ -116,13 +116,18 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
         return found;
     }
 
-    /** While a successor opens the state, a snapshot can show a predecessor's late write that the successor ignores. */
+    /**
+     * While a successor opens the state, a snapshot can show a predecessor's late write that the successor ignores. If the
+     * lease has named a write of that epoch before the head is read, the opening is over, and its file was deleted.
+     */
     private long openEpoch() {
+        long named = heartbeat().state().epoch();
         StateHead head = states.head();
-        if (head.newest().epoch() != head.epoch()) {
+        long written = head.newest().epoch();
+        if (written != head.epoch() && named != head.epoch()) {
             throw changing();
         }
-        return head.epoch();
+        return written;
     }
 
     private StateStoreException changing() {

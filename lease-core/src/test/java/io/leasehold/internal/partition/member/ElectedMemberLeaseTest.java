@@ -1,6 +1,7 @@
 package io.leasehold.internal.partition.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaseSettings;
@@ -9,8 +10,13 @@ import io.leasehold.state.StateHead;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
+import io.leasehold.store.LeaseRecord;
+import io.leasehold.store.LeaseRecords;
+import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.StateVersion;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -20,10 +26,17 @@ public class ElectedMemberLeaseTest {
     private static final Map<String, String> ENTRIES = Map.of("turn.0", "1 0");
 
     /** Answers each read of the head with the next of the given ones. */
-    private record Opened(Deque<StateHead> heads, boolean hasConditionalWrites) implements StateStore {
+    private record Opened(Deque<StateHead> heads, boolean hasConditionalWrites, Runnable afterHead)
+            implements StateStore {
+        Opened(Deque<StateHead> heads, boolean hasConditionalWrites) {
+            this(heads, hasConditionalWrites, () -> {});
+        }
+
         @Override
         public StateHead head() {
-            return heads.remove();
+            StateHead head = heads.remove();
+            afterHead.run();
+            return head;
         }
 
         @Override
@@ -51,6 +64,10 @@ public class ElectedMemberLeaseTest {
     }
 
     private static Map<String, String> read(StateStore state) {
+        return member(MemoryStores.lease(), state).readState();
+    }
+
+    private static ElectedMemberLease member(LeaseStore leases, StateStore state) {
         LeaseSettings settings = LeaseSettings.builder("feeds-0").build();
         MemberLease.Listener listener = new MemberLease.Listener() {
             @Override
@@ -59,7 +76,7 @@ public class ElectedMemberLeaseTest {
             @Override
             public void ends(MemberTerm term) {}
         };
-        return new ElectedMemberLease(0, settings, MemoryStores.lease(), state, lease -> {}, listener).readState();
+        return new ElectedMemberLease(0, settings, leases, state, lease -> {}, listener);
     }
 
     @Test
@@ -67,6 +84,47 @@ public class ElectedMemberLeaseTest {
         assertThat(read(head(2, 2), head(2, 2))).isEqualTo(ENTRIES);
         assertThatThrownBy(() -> read(head(2, 1), head(2, 1))).isInstanceOf(StateStoreException.class);
         assertThatThrownBy(() -> read(head(1, 1), head(2, 2))).isInstanceOf(StateStoreException.class);
+    }
+
+    /** A deleted file leaves its anchor, so the head looks like that of an opening. */
+    @Test
+    void anEpochThatTheLeaseNamesIsNoLongerBeingOpened() throws Exception {
+        assertThat(namingAWriteOfEpoch2(head(2, 1), head(2, 1)).readState()).isEqualTo(ENTRIES);
+        assertThatThrownBy(namingAWriteOfEpoch2(head(3, 2), head(3, 2))::readState)
+                .isInstanceOf(StateStoreException.class);
+        assertThatThrownBy(namingAWriteOfEpoch2(head(2, 1), head(2, 2))::readState)
+                .isInstanceOf(StateStoreException.class);
+    }
+
+    @Test
+    void anOpeningThatEndsJustAfterTheHeadWasReadStillCounts() throws Exception {
+        Deque<StateHead> heads = new ArrayDeque<>(List.of(head(1, 1), head(2, 1)));
+        List<Runnable> afterHead = new ArrayList<>();
+        ElectedMemberLease member =
+                member(leaseNamingEpoch2(), new Opened(heads, false, () -> afterHead.forEach(Runnable::run)));
+        afterHead.add(() -> {
+            if (heads.isEmpty()) {
+                assertThatCode(member.store()::read).doesNotThrowAnyException();
+            }
+        });
+
+        assertThatThrownBy(member::readState).isInstanceOf(StateStoreException.class);
+    }
+
+    private static ElectedMemberLease namingAWriteOfEpoch2(StateHead... heads) throws LeaseStoreException {
+        ElectedMemberLease member = member(leaseNamingEpoch2(), new Opened(new ArrayDeque<>(List.of(heads)), false));
+        PolledLeaseStore.poll(List.of(member.store()));
+        return member;
+    }
+
+    private static LeaseStore leaseNamingEpoch2() throws LeaseStoreException {
+        LeaseStore leases = MemoryStores.lease();
+        leases.initialize();
+        StateVersion named = new StateVersion(2, 1);
+        leases.replace(
+                leases.read(),
+                new LeaseRecord("a", "claim", 3, 0, LeaseRecords.TTL, LeaseRecords.EXPIRES_AT, false, named, "", ""));
+        return leases;
     }
 
     @Test
