@@ -83,7 +83,7 @@ public final class FencedState extends TransactionalState {
     @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
         requireNotStale("commit");
-        StateChange change = new StateChange(entries, removals);
+        StateChange change = changeOf(entries, removals);
         sizeLimit.check(change);
         committer.commit(change);
     }
@@ -93,7 +93,7 @@ public final class FencedState extends TransactionalState {
     @Override
     public Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
-        StateChange change = new StateChange(entries, removals);
+        StateChange change = changeOf(entries, removals);
         sizeLimit.check(change);
         UnaryOperator<Map<String, String>> update = before -> {
             committer.requireNotReplaced();
@@ -117,6 +117,7 @@ public final class FencedState extends TransactionalState {
         try {
             if (hasCommitted(write, committed)) {
                 outcomes.transactionCommitted(!change.isEmpty());
+                change.reportCommit();
             }
         } catch (Throwable e) {
             staleBecause = "the outcome of a transaction is not known";
@@ -149,7 +150,9 @@ public final class FencedState extends TransactionalState {
     @Override
     public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
         try {
-            commitWithRetries(new StateChange(entries, removals));
+            StateChange change = changeOf(entries, removals);
+            commitWithRetries(change);
+            change.reportCommit();
         } catch (Throwable e) {
             staleBecause = "the checkpoint of a committed transaction was not written";
             term.drain(SurrenderReason.STATE_UNAVAILABLE);
@@ -171,7 +174,7 @@ public final class FencedState extends TransactionalState {
 
     /** See {@link io.leasehold.LeaderLease#replaceState}. */
     public void replace(Map<String, String> entries) {
-        StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), true);
+        StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), true, Map.of());
         sizeLimit.check(change);
         Set<String> removed = new HashSet<>(
                 ReservedEntries.hide(replacement.run(change, session::entries)).keySet());

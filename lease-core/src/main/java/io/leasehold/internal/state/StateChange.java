@@ -4,8 +4,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** What one commit sets and removes. Immutable. */
-record StateChange(Map<String, String> entries, Set<String> removals, boolean replacesAll) {
+/**
+ * What one commit sets and removes. Thread-safe.
+ *
+ * @param ordered a live view of the rules for the state's ordered entries
+ */
+record StateChange(
+        Map<String, String> entries, Set<String> removals, boolean replacesAll, Map<String, OrderedEntry> ordered) {
 
     StateChange {
         entries = Map.copyOf(entries);
@@ -23,7 +28,7 @@ record StateChange(Map<String, String> entries, Set<String> removals, boolean re
     }
 
     StateChange(Map<String, String> entries, Set<String> removals) {
-        this(entries, removals, false);
+        this(entries, removals, false, Map.of());
     }
 
     /** A {@code CharsetEncoder} would copy the text, and a change is checked at each stage of its route. */
@@ -52,6 +57,19 @@ record StateChange(Map<String, String> entries, Set<String> removals, boolean re
             state.keySet().removeIf(key -> !ReservedEntries.isReserved(key));
         }
         removals.forEach(state::remove);
-        state.putAll(entries);
+        entries.forEach((key, value) -> {
+            OrderedEntry rule = ordered.get(key);
+            state.merge(key, value, (stored, next) -> rule != null && rule.isAhead(stored, next) ? stored : next);
+        });
+    }
+
+    /** To be called on the thread of the transaction that has committed this change. */
+    void reportCommit() {
+        entries.forEach((key, value) -> {
+            OrderedEntry rule = ordered.get(key);
+            if (rule != null) {
+                rule.committed(value);
+            }
+        });
     }
 }

@@ -39,6 +39,7 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
     final StateSession session;
     private final Transactions transactions;
     private final Set<String> deferrable = ConcurrentHashMap.newKeySet();
+    private final Map<String, OrderedEntry> ordered = new ConcurrentHashMap<>();
 
     protected TransactionalState(StateSession session, Transactions transactions) {
         this.session = session;
@@ -94,6 +95,15 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
     /** Lets this entry be written after its transaction, if the transaction would otherwise fail with a conflict. */
     public final void allowDeferring(String key) {
         deferrable.add(key);
+    }
+
+    /** Applies the rule to all later writes of the entry in this term, unless the entry already has one. */
+    public final void keepInOrder(String key, OrderedEntry rule) {
+        ordered.putIfAbsent(key, rule);
+    }
+
+    final StateChange changeOf(Map<String, String> entries, Set<String> removals) {
+        return new StateChange(entries, removals, false, ordered);
     }
 
     private boolean isDeferrable(Map<String, String> entries, Set<String> removals) {

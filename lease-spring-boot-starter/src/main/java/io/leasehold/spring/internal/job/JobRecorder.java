@@ -208,7 +208,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     /** Whether a record that was added to a transaction has committed. */
     boolean hasCommitted(Lease current, @Nullable JobRecord joined) {
-        return joined != null && entry.holds(current, joined);
+        return joined != null && entry.hasCommitted(current, joined);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.state.OrderedEntry;
 import io.leasehold.internal.state.ReservedEntries;
 import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.spring.LeaderOnly;
@@ -21,6 +22,28 @@ final class RecordEntry {
     private static final Duration MAX_CLOCK_LEAD = Duration.ofDays(1);
 
     private static final String DISABLED = "cron -";
+
+    /** The record that the thread's last transaction has committed. An overlapping run can replace it at once. */
+    private static final ThreadLocal<@Nullable String> COMMITTED = new ThreadLocal<>();
+
+    /**
+     * Runs that overlap can commit in any order, and none may replace the record of a later one.
+     *
+     * @param inherited what the term has found in the entry. It is always replaced, because {@link #read} may have ignored it
+     */
+    private record Order(@Nullable String inherited) implements OrderedEntry {
+        @Override
+        public boolean isAhead(String stored, String written) {
+            JobRecord found = stored.equals(inherited) ? null : parse(stored);
+            JobRecord next = parse(written);
+            return found != null && next != null && found.isAheadOf(next);
+        }
+
+        @Override
+        public void committed(String written) {
+            COMMITTED.set(written);
+        }
+    }
 
     private final String name;
     private final String key;
@@ -110,8 +133,14 @@ final class RecordEntry {
         return record.format().equals(text(term));
     }
 
+    /** Whether the thread's last transaction has committed with this record. Throws if its outcome is unknown. */
+    boolean hasCommitted(Lease term, JobRecord record) {
+        return holds(term, record) || record.format().equals(COMMITTED.get());
+    }
+
     /** Writes outside any transaction. */
     void write(Lease term, JobRecord record) {
+        state(term).keepInOrder(key, new Order(text(term)));
         state(term).commitAlone(Map.of(key, record.format()), Set.of());
     }
 
@@ -121,6 +150,8 @@ final class RecordEntry {
      * @param deferrable whether the record may follow the transaction, instead of failing it with a conflict
      */
     boolean writeWithTransaction(Lease term, JobRecord record, boolean deferrable) {
+        COMMITTED.remove();
+        state(term).keepInOrder(key, new Order(text(term)));
         if (deferrable) {
             state(term).allowDeferring(key);
         }
