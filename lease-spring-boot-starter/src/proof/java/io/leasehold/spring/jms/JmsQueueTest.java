@@ -32,6 +32,11 @@ class JmsQueueTest extends ListenerContract {
     }
 
     @Test
+    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
+        aRefreshScopedListenerIsHeldBack(output);
+    }
+
+    @Test
     void aRefusedMessageComesAgainWhereTheClientAcknowledges(CapturedOutput output) {
         aRefusedMessageComesAgain(
                 output,

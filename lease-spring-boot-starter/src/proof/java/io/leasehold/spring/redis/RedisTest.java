@@ -11,6 +11,7 @@ import io.leasehold.spring.support.MessageMeters;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -21,6 +22,11 @@ class RedisTest extends ListenerContract {
 
     RedisTest() {
         super(new RedisTechnology());
+    }
+
+    @Test
+    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
+        aRefreshScopedListenerIsHeldBack(output);
     }
 
     /** The deprecated container has a guard, so it counts under its own name too. */

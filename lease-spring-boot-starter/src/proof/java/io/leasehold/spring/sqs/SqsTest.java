@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.system.CapturedOutput;
 
 @NullMarked
 class SqsTest extends ListenerContract {
@@ -17,6 +18,11 @@ class SqsTest extends ListenerContract {
 
     SqsTest() {
         super(SQS);
+    }
+
+    @Test
+    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
+        aRefreshScopedListenerIsHeldBack(output);
     }
 
     @Test

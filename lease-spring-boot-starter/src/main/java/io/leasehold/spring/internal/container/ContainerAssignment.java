@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -106,11 +107,12 @@ final class ContainerAssignment {
      * Adds the new containers to their leases.
      *
      * @param complete whether every named container has to exist
+     * @param onAdded receives the name of each new container
      */
-    void apply(boolean complete) {
+    void apply(boolean complete, Consumer<String> onAdded) {
         assigned.forEach((name, lease) -> {
-            if (!isCovered(name) && !lease.group().contains(name, adapterOf(name))) {
-                add(lease, name, complete);
+            if (!isCovered(name) && !lease.group().contains(name, adapterOf(name)) && add(lease, name, complete)) {
+                onAdded.accept(name);
             }
         });
     }
@@ -190,13 +192,15 @@ final class ContainerAssignment {
         return container == null ? null : ContainerAdapter.ACCESSOR.get(container);
     }
 
-    private void add(ManagedLease lease, String name, boolean complete) {
+    /** Returns whether the container exists. */
+    private boolean add(ManagedLease lease, String name, boolean complete) {
         ContainerAdapter container = adapterOf(name);
         if (container != null) {
             lease.group().add(container);
         } else if (context.containsBean(name) && context.isTypeMatch(name, SmartLifecycle.class)) {
-            ListenerContainer bean = new ListenerContainer(name, context.getBean(name, SmartLifecycle.class));
-            lease.group().add(ContainerAdapter.ACCESSOR.get(bean));
+            container = ContainerAdapter.ACCESSOR.get(
+                    new ListenerContainer(name, context.getBean(name, SmartLifecycle.class)));
+            lease.group().add(container);
         } else if (complete) {
             throw Refusals.listener(
                     "The listener '" + name + "' should follow the lease '" + lease.name() + "', but it is neither a"
@@ -205,5 +209,6 @@ final class ContainerAssignment {
                     "Correct the name in lease.listeners, or give the listener that id. If it is an ordinary method,"
                             + " annotate it with @LeaderOnly.");
         }
+        return container != null;
     }
 }

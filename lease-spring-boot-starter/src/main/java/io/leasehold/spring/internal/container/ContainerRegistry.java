@@ -2,9 +2,13 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
@@ -13,9 +17,12 @@ import org.springframework.context.ApplicationContext;
  * those of {@code @LeaderOnly} listeners. Not thread-safe.
  */
 final class ContainerRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(ContainerRegistry.class);
+
     private final ApplicationContext context;
     private final LeaderOnlyRegistry leaderOnly;
     private final ObjectProvider<ListenerSource> sources;
+    private final Set<String> late = new HashSet<>();
     private @Nullable List<ListenerSource> known;
 
     ContainerRegistry(
@@ -32,6 +39,23 @@ final class ContainerRegistry {
      * @return the names of the containers that follow no lease
      */
     Set<String> find(List<ManagedLease> leases, boolean complete) {
+        return find(leases, complete, name -> {});
+    }
+
+    /** Adds the containers that have appeared since the start, and warns once for each name. */
+    void findLate(List<ManagedLease> leases) {
+        find(leases, false, name -> {
+            if (late.add(name)) {
+                LOG.warn(
+                        "The listener '{}' is created after the start. If Spring or your code starts its container, it"
+                                + " can consume on a standby for about a second. Make its bean a singleton that isn't"
+                                + " lazy, and put @RefreshScope only on its settings",
+                        name);
+            }
+        });
+    }
+
+    private Set<String> find(List<ManagedLease> leases, boolean complete, Consumer<String> onAdded) {
         if (known == null) {
             known = sources.orderedStream().toList();
         }
@@ -43,7 +67,7 @@ final class ContainerRegistry {
         leases.forEach(assignment::assignAvailable);
         assignment.assignDependents();
         assignment.assignLeaderContainers(leases, complete);
-        assignment.apply(complete);
+        assignment.apply(complete, onAdded);
         return assignment.unassigned();
     }
 }

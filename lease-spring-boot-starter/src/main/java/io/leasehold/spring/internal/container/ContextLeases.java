@@ -179,7 +179,9 @@ public final class ContextLeases
 
     private void poll(List<ManagedLease> leases) {
         try {
-            find(false);
+            synchronized (this) {
+                registry.findLate(leases);
+            }
             failing = false;
         } catch (RuntimeException e) {
             if (!failing) {

@@ -194,12 +194,7 @@ final class MessageSources {
             if (inChild) {
                 throw refusedInChild(container);
             }
-            if (followers.add(new Follower(container, lease)) && started) {
-                LOG.warn(
-                        "The bean of the @LeaderOnly listener '{}' is created after the start, so its container can consume"
-                                + " on a standby for about a second. Make the bean a singleton that isn't lazy",
-                        container);
-            }
+            followers.add(new Follower(container, lease));
         }
         return !containers.isEmpty();
     }

@@ -72,7 +72,8 @@ class LazyListenersTest {
                 .run(context -> {
                     context.getBean(Payments.class);
 
-                    assertThat(output).contains("listener 'payments' is created after the start");
+                    await().untilAsserted(() ->
+                            assertThat(output).contains("listener 'payments' is created after the start"));
                     await().until(() ->
                             !context.getBean(JmsListenerEndpointRegistry.class).isRunning());
                 });
