@@ -8,6 +8,8 @@ import io.leasehold.spring.support.KafkaNode;
 import io.leasehold.spring.support.RabbitNode;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseStore;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -17,8 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cloud.stream.binder.Binding;
 import org.springframework.cloud.stream.config.ListenerContainerCustomizer;
 import org.springframework.cloud.stream.function.StreamBridge;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 
@@ -60,6 +64,37 @@ class StreamBindersTest {
             await().until(() -> standby.work().stored.contains("last"));
             assertThat(Stream.concat(leader.work().stored.stream(), standby.work().stored.stream()))
                     .containsExactly("a", "b", "c", "d", "e", "last");
+        }
+    }
+
+    /** Each restart makes Spring Cloud bind the properties again, and Spring Cloud Stream create the consumer again. */
+    @ParameterizedTest
+    @ValueSource(strings = {"rabbit", "kafka"})
+    void aStandbyThatRestartsNeverStartsItsConsumer(String binder) {
+        try (MessagingInstance leader = start(binder, 3);
+                MessagingInstance standby = start(binder, 3)) {
+            publish(leader, standby);
+            ConfigurableApplicationContext context = standby.replica().context();
+            List<Boolean> running = new ArrayList<>();
+            context.addApplicationListener(event -> {
+                if (event.getSource() instanceof Binding<?> binding && binding.isInput()) {
+                    running.add(binding.isRunning());
+                }
+            });
+            for (int restart = 0; restart < 10; restart++) {
+                context.stop();
+                context.start();
+                send(leader, "restart " + restart);
+            }
+
+            assertThat(running).hasSize(10).containsOnly(false);
+            assertThat(standby.work().begun).hasValue(0);
+            leader.work().proceed();
+            await().until(() -> leader.work().stored.size() == ORDERS.size() + 10);
+            leader.replica().lease().rest(Duration.ofDays(1));
+            standby.clock().advanceUntil(standby.replica().lease()::isHeld);
+            send(standby, "last");
+            await().until(() -> standby.work().stored.contains("last"));
         }
     }
 
