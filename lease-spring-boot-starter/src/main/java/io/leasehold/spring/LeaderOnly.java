@@ -62,8 +62,13 @@ public @interface LeaderOnly {
      * completed if the method has returned. So a job that stops early has to throw. During a hand-over or a shutdown,
      * any exception rolls its transaction back. An interval continues from the last completed run of any instance.
      *
-     * <p>If a run fails because of the state store, or its transaction can't begin, the leader retries the run within
-     * this time, with a back-off. It doesn't retry other failures.
+     * <p>If a run fails because of the state store, its transaction can't begin, or its executor rejects it, the leader
+     * retries the run within this time, with a back-off. It doesn't retry other failures. The limit applies when a run
+     * is planned, so a busy scheduler or executor can begin the run later.
+     *
+     * <p>With {@code @Async}, a run that is still queued or retrying at the next scheduled time can commit after the
+     * later run. If it meets a pause or another run, it is reported as missed instead. A run that the executor discards
+     * is lost without a report. A fixed delay counts from the submission of a run.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can
      * be repeated. {@link ScheduledTime} gives the job its scheduled time.
