@@ -28,12 +28,14 @@ import org.springframework.amqp.rabbit.annotation.EnableRabbit;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.cloud.context.scope.GenericScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -43,6 +45,7 @@ import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.pulsar.annotation.PulsarListener;
+import org.springframework.util.Assert;
 
 /** A standby holds back the listener of a refresh-scoped bean, which Spring Cloud would create after the start. */
 @NullMarked
@@ -112,6 +115,18 @@ class RefreshedListenersTest {
         public void receive(String payment) {}
     }
 
+    /** Stands for a bean that needs something from the running application, such as the web server's port. */
+    @RefreshScope
+    static class NeedsTheStart {
+        NeedsTheStart(AtomicInteger port) {
+            Assert.state(port.get() != 0, "There is no port yet");
+        }
+
+        @LeaderOnly
+        @JmsListener(id = "payments", destination = "payments")
+        public void receive(String payment) {}
+    }
+
     @Lazy
     @RefreshScope
     static class OnPulsar {
@@ -166,6 +181,27 @@ class RefreshedListenersTest {
                 .withBean(AtomicInteger.class)
                 .withPropertyValues("lease.listeners=" + listeners)
                 .run(context -> assertThat(context.getBean(AtomicInteger.class)).hasValue(created));
+    }
+
+    /** The scope's errors would keep its health indicator DOWN. */
+    @Test
+    void aBeanThatCannotBeCreatedEarlyIsCreatedAfterTheStartWithAWarning(CapturedOutput log) {
+        AtomicInteger port = new AtomicInteger();
+        withJms.withUserConfiguration(NeedsTheStart.class)
+                .withBean(AtomicInteger.class, () -> port)
+                .withBean(SmartInitializingSingleton.class, () -> () -> port.set(8080))
+                .run(context -> {
+                    assertThat(context.getBean(GenericScope.class).getErrors()).isEmpty();
+                    await().untilAsserted(() -> assertThat(log).contains("'payments' " + WARNING));
+                    assertThat(heldBack(context)).containsExactly("payments");
+                });
+    }
+
+    @Test
+    void withoutTheScopeTheApplicationStartsWithoutTheListener() {
+        withJms.withUserConfiguration(Annotated.class)
+                .withPropertyValues("spring.cloud.refresh.enabled=false")
+                .run(context -> assertThat(heldBack(context)).isEmpty());
     }
 
     /** Spring registers another listener for each instance of the bean. */
