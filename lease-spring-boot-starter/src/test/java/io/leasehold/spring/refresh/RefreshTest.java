@@ -362,6 +362,19 @@ class RefreshTest {
     }
 
     @Test
+    void aJobThatIsSwitchedOnReplacesARecordFromTheFuture() {
+        cluster.lead("20 00:00", ScopedCatchUp.class, Cloud.class)
+                .runUntil("20 03:00")
+                .stop();
+        cluster.set("report.cron=-");
+        Instance leader = lead(ScopedCatchUp.class);
+
+        refresh(leader, "report.cron=0 0 2 * * *").runUntil("01 03:00");
+
+        assertThat(leader.stored().get("@leasehold/job/" + NAME)).contains("completed=" + at("01 02:00"));
+    }
+
+    @Test
     void anOrdinaryTaskOfTheSameBeanIsNotMultiplied() {
         refresh(refresh(lead(WithOrdinaryTask.class))).runUntil("01 03:00");
 

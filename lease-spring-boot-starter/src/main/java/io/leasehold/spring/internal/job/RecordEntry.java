@@ -8,6 +8,7 @@ import io.leasehold.spring.LeaderOnly;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -29,14 +30,17 @@ final class RecordEntry {
     /**
      * Runs that overlap can commit in any order, and none may replace the record of a later one.
      *
-     * @param inherited what the term has found in the entry. It is always replaced, because {@link #read} may have ignored it
+     * @param inherited what the term has found in the entry. Its runs don't count, because {@link #read} may have ignored it
      */
-    private record Order(@Nullable String inherited) implements OrderedEntry {
+    private record Order(@Nullable JobRecord inherited) implements OrderedEntry {
         @Override
         public boolean isAhead(String stored, String written) {
-            JobRecord found = stored.equals(inherited) ? null : parse(stored);
+            JobRecord found = parse(stored);
             JobRecord next = parse(written);
-            return found != null && next != null && found.isAheadOf(next);
+            return found != null
+                    && next != null
+                    && found.isAheadOf(next)
+                    && (inherited == null || !Objects.equals(found.completed(), inherited.completed()));
         }
 
         @Override
@@ -140,7 +144,7 @@ final class RecordEntry {
 
     /** Writes outside any transaction. */
     void write(Lease term, JobRecord record) {
-        state(term).keepInOrder(key, new Order(text(term)));
+        state(term).keepInOrder(key, new Order(parse(text(term))));
         state(term).commitAlone(Map.of(key, record.format()), Set.of());
     }
 
@@ -151,7 +155,7 @@ final class RecordEntry {
      */
     boolean writeWithTransaction(Lease term, JobRecord record, boolean deferrable) {
         COMMITTED.remove();
-        state(term).keepInOrder(key, new Order(text(term)));
+        state(term).keepInOrder(key, new Order(parse(text(term))));
         if (deferrable) {
             state(term).allowDeferring(key);
         }
