@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.AsyncRunSearchTest.Pool;
 import io.leasehold.spring.internal.job.CatchUpJobTest.InTransaction;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.WithWork;
@@ -96,6 +97,27 @@ class RejectedRunTest {
         assertThat(leader.job().nextRun()).isEqualTo(at("02 02:00"));
         assertThat(cluster.attempts()).isEmpty();
         assertThat(log).contains("It was rejected by its executor, and no time is left for a retry");
+    }
+
+    /** The queued run gives way to the later one, which therefore gets another chance. */
+    @Test
+    void aRunThatWasGivenUpTakesThePlaceOfAQueuedRunThatMeetsAPause() throws Exception {
+        Instance leader = cluster.lead("01 01:30", LateAsyncRunTest.Job.class, Pool.class);
+        Pool pool = leader.context().getBean(Pool.class);
+        leader.runUntil("01 02:00");
+        pool.isFull = true;
+        assertThat(leader.runUntil("01 03:59").job().missed()).isOne();
+        pool.isFull = false;
+
+        leader.lifecycle().pause("job.run");
+        pool.calls.remove(0).proceed();
+        leader.lifecycle().resume("job.run");
+        leader.runUntil("01 03:59:30");
+
+        assertThat(pool.calls).hasSize(1);
+        pool.calls.remove(0).proceed();
+        assertThat(cluster.runs()).containsExactly(at("01 03:00"));
+        assertThat(leader.job().nextRun()).isEqualTo(at("01 04:00"));
     }
 
     /** The method has begun by then, so a retry could repeat its work. */
