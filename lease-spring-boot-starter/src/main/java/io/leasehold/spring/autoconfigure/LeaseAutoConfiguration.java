@@ -10,6 +10,7 @@ import io.leasehold.spring.autoconfigure.internal.file.FileStoreFactory;
 import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.internal.container.EarlyStop;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.container.RefreshedListeners;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.TestDetection;
@@ -138,6 +139,13 @@ public final class LeaseAutoConfiguration {
                 LeaderOnlyRegistry.ACCESSOR.get(leaderOnly),
                 () -> leases.stream().map(ManagedLease.ACCESSOR::get).toList(),
                 sources);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnMissingBean
+    static RefreshedListeners leaseRefreshedListeners(ConfigurableListableBeanFactory beans) {
+        return new RefreshedListeners(beans);
     }
 
     @Bean

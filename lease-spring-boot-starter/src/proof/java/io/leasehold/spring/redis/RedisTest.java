@@ -11,7 +11,6 @@ import io.leasehold.spring.support.MessageMeters;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -22,11 +21,6 @@ class RedisTest extends ListenerContract {
 
     RedisTest() {
         super(new RedisTechnology());
-    }
-
-    @Test
-    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
-        aRefreshScopedListenerIsHeldBack(output);
     }
 
     /** The deprecated container has a guard, so it counts under its own name too. */

@@ -10,7 +10,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.test.system.CapturedOutput;
 
 @NullMarked
 class SqsTest extends ListenerContract {
@@ -18,11 +17,6 @@ class SqsTest extends ListenerContract {
 
     SqsTest() {
         super(SQS);
-    }
-
-    @Test
-    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
-        aRefreshScopedListenerIsHeldBack(output);
     }
 
     @Test

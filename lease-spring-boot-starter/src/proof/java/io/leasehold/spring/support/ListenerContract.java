@@ -598,11 +598,12 @@ public abstract class ListenerContract {
                         .setScope("refresh");
                 context.registerBean(RefreshScope.class);
             });
+            assertThat(standby.container().isRunning()).isFalse();
             publishOneMore();
             assertThatNothingReaches(standby);
         }
         handleOneMore(standby);
-        assertThat(output).doesNotContain("is created after the start");
+        assertThat(output).contains("'orders' is created after the start");
     }
 
     /** Also with properties of one technology that decide on what becomes of a refused message. */

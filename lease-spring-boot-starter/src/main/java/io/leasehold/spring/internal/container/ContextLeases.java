@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.container;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
+import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.spring.internal.listener.NamedListeners;
 import io.leasehold.spring.internal.listener.Refusals;
 import io.leasehold.spring.internal.runtime.Candidacy;
@@ -202,6 +203,14 @@ public final class ContextLeases
                 .filter(lease -> name.isEmpty() || lease.name().equals(name))
                 .flatMap(lease -> lease.listenerNames().stream())
                 .toList();
+    }
+
+    /** Whether a listener with this id follows a lease, once it exists. */
+    boolean selects(String id) {
+        return leases.get().stream()
+                .anyMatch(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
+                        || lease.listenerNames().contains(id)
+                        || leaderOnly.listenersOf(lease.work()).contains(id));
     }
 
     private static void requireHeldBack(ManagedLease lease) {

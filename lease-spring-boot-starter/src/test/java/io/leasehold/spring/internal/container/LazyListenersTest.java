@@ -67,6 +67,19 @@ class LazyListenersTest {
     }
 
     @Test
+    void aLateListenerThatAPropertySelectsGetsTheWarningToo(CapturedOutput output) {
+        standby.withBean(Everywhere.class, Everywhere::new, bean -> bean.setScope(BeanDefinition.SCOPE_PROTOTYPE))
+                .withPropertyValues("lease.listeners=*")
+                .run(context -> {
+                    assertThat(output).doesNotContain("is created after the start");
+                    context.getBean(Everywhere.class);
+
+                    await().untilAsserted(
+                                    () -> assertThat(output).contains("listener 'audit' is created after the start"));
+                });
+    }
+
+    @Test
     void aListenerThatIsCreatedAfterTheStartIsStoppedWithAWarning(CapturedOutput output) {
         standby.withBean(Payments.class, Payments::new, bean -> bean.setScope(BeanDefinition.SCOPE_PROTOTYPE))
                 .run(context -> {

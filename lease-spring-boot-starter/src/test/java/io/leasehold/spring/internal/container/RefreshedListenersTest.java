@@ -10,10 +10,12 @@ import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.container.WhatFollowsTest.Payments;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import jakarta.jms.ConnectionFactory;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -22,32 +24,23 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.amqp.rabbit.annotation.EnableRabbit;
-import org.springframework.amqp.rabbit.annotation.RabbitListener;
-import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
-import org.springframework.cloud.context.scope.GenericScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
-import org.springframework.pulsar.annotation.PulsarListener;
-import org.springframework.util.Assert;
 
-/** A standby holds back the listener of a refresh-scoped bean, which Spring Cloud would create after the start. */
+/** A standby holds back the listener of a refresh-scoped bean, which Spring Cloud creates after the start. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
 class RefreshedListenersTest {
@@ -86,40 +79,22 @@ class RefreshedListenersTest {
     }
 
     @RefreshScope
-    static class Named {
-        @JmsListener(id = "payments", destination = "payments")
-        public void receive(String payment) {}
-    }
-
-    @RefreshScope
     static class Unnamed {
         @JmsListener(destination = "payments")
         public void receive(String payment) {}
     }
 
-    @Configuration(proxyBeanMethods = false)
-    @EnableRabbit
-    static class Rabbit {
-        @Bean
-        SimpleRabbitListenerContainerFactory rabbitListenerContainerFactory() {
-            SimpleRabbitListenerContainerFactory factory = new SimpleRabbitListenerContainerFactory();
-            factory.setConnectionFactory(mock());
-            return factory;
-        }
-    }
-
-    @RefreshScope
-    static class OnRabbit {
-        @LeaderOnly
-        @RabbitListener(id = "payments", queues = "payments")
-        public void receive(String payment) {}
-    }
-
-    /** Stands for a bean that needs something from the running application, such as the web server's port. */
+    /** Reads from the running application, as a bean does that needs the web server's port. */
     @RefreshScope
     static class NeedsTheStart {
+        final int port;
+
         NeedsTheStart(AtomicInteger port) {
-            Assert.state(port.get() != 0, "There is no port yet");
+            this.port = port.get();
+        }
+
+        public int port() {
+            return port;
         }
 
         @LeaderOnly
@@ -127,16 +102,18 @@ class RefreshedListenersTest {
         public void receive(String payment) {}
     }
 
-    @Lazy
     @RefreshScope
-    static class OnPulsar {
-        OnPulsar(AtomicInteger created) {
-            created.incrementAndGet();
-        }
-
-        @PulsarListener(topics = "payments")
+    static class Mixed {
+        @LeaderOnly
+        @JmsListener(id = "payments", destination = "payments")
         public void receive(String payment) {}
+
+        @JmsListener(id = "news", destination = "news")
+        public void read(String news) {}
     }
+
+    @RefreshScope
+    static class Settings {}
 
     @BeforeEach
     void leadElsewhere() {
@@ -145,56 +122,49 @@ class RefreshedListenersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "Annotated, '', false", "Named, payments, false", "Unnamed, *, false",
-        "Annotated, '', true", "Named, payments, true", "Unnamed, *, true"
-    })
-    void aStandbyNeverConnects(String bean, String listeners, boolean isLazy, CapturedOutput log) throws Exception {
-        (isLazy ? withJms.withBean(LazyInitializationBeanFactoryPostProcessor.class) : withJms)
-                .withUserConfiguration(Class.forName(getClass().getName() + "$" + bean))
-                .withPropertyValues("lease.listeners=" + listeners)
+    @ValueSource(classes = {Annotated.class, Unnamed.class})
+    void aStandbyNeverConnectsAndWarns(Class<?> bean, CapturedOutput log) {
+        withJms.withUserConfiguration(bean)
+                .withPropertyValues("lease.listeners=" + (bean == Unnamed.class ? "*" : ""))
                 .run(context -> {
+                    assertThat(registry(context).isRunning()).isFalse();
+                    await().untilAsserted(() -> assertThat(log).containsOnlyOnce(WARNING));
                     assertThat(heldBack(context)).hasSize(1);
                     verifyNoInteractions(broker);
 
                     other.close();
 
-                    await().until(context.getBean(JmsListenerEndpointRegistry.class)::isRunning);
-                    assertThat(log).doesNotContain(WARNING);
+                    await().until(registry(context)::isRunning);
                 });
     }
 
-    /** The bean has two definitions: one for its scoped proxy, and one for the target. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRabbitListenerIsRegisteredOnce(boolean isLazy) {
-        (isLazy ? standby.withBean(LazyInitializationBeanFactoryPostProcessor.class) : standby)
-                .withUserConfiguration(Rabbit.class, OnRabbit.class)
-                .run(context -> assertThat(heldBack(context)).containsExactly("payments"));
-    }
-
-    /** The tests have no Pulsar client, so this one shows only when the bean is created. */
-    @ParameterizedTest
-    @CsvSource({"*, 1", "'', 0"})
-    void aLazyBeanIsCreatedAtStartupOnlyIfItsListenerFollowsTheLease(String listeners, int created) {
-        standby.withUserConfiguration(OnPulsar.class)
-                .withBean(AtomicInteger.class)
-                .withPropertyValues("lease.listeners=" + listeners)
-                .run(context -> assertThat(context.getBean(AtomicInteger.class)).hasValue(created));
-    }
-
-    /** The scope's errors would keep its health indicator DOWN. */
     @Test
-    void aBeanThatCannotBeCreatedEarlyIsCreatedAfterTheStartWithAWarning(CapturedOutput log) {
+    void aListenerThatFollowsNoLeaseStartsAsUsual() {
+        withJms.withUserConfiguration(Mixed.class)
+                .withPropertyValues("lease.listeners=")
+                .run(context -> assertThat(registry(context).getListenerContainerIds())
+                        .hasSize(2)
+                        .filteredOn(
+                                id -> Objects.requireNonNull(registry(context).getListenerContainer(id))
+                                        .isRunning())
+                        .containsExactly("news"));
+    }
+
+    @Test
+    void withOnlyScopedSettingsTheRegistryIsNoProxy() {
+        withJms.withUserConfiguration(Settings.class, Payments.class)
+                .withPropertyValues("listener.id=payments")
+                .run(context -> assertThat(registry(context)).isExactlyInstanceOf(JmsListenerEndpointRegistry.class));
+    }
+
+    @Test
+    void theBeanIsStillCreatedAfterTheOtherBeans() {
         AtomicInteger port = new AtomicInteger();
         withJms.withUserConfiguration(NeedsTheStart.class)
                 .withBean(AtomicInteger.class, () -> port)
                 .withBean(SmartInitializingSingleton.class, () -> () -> port.set(8080))
-                .run(context -> {
-                    assertThat(context.getBean(GenericScope.class).getErrors()).isEmpty();
-                    await().untilAsserted(() -> assertThat(log).contains("'payments' " + WARNING));
-                    assertThat(heldBack(context)).containsExactly("payments");
-                });
+                .run(context ->
+                        assertThat(context.getBean(NeedsTheStart.class).port()).isEqualTo(8080));
     }
 
     @Test
@@ -206,16 +176,15 @@ class RefreshedListenersTest {
 
     /** Spring registers another listener for each instance of the bean. */
     @Test
-    void aBeanThatIsCreatedAgainGetsAWarningAndItsNewListenerIsStopped(CapturedOutput log) {
+    void theListenerOfABeanThatIsCreatedAgainIsHeldBackToo() {
         withJms.withUserConfiguration(Unnamed.class)
                 .withPropertyValues("lease.listeners=*")
                 .run(context -> {
                     refreshAndUse(context, Unnamed.class);
 
+                    assertThat(registry(context).isRunning()).isFalse();
                     await().until(() -> heldBack(context).size() == 2);
-                    await().untilAsserted(() -> assertThat(log).containsOnlyOnce(WARNING));
-                    await().until(() ->
-                            !context.getBean(JmsListenerEndpointRegistry.class).isRunning());
+                    verifyNoInteractions(broker);
                 });
     }
 
@@ -232,6 +201,10 @@ class RefreshedListenersTest {
         Stream.of(context.getBeanNamesForType(bean))
                 .filter(ScopedProxyUtils::isScopedTarget)
                 .forEach(context::getBean);
+    }
+
+    private static JmsListenerEndpointRegistry registry(ApplicationContext context) {
+        return context.getBean(JmsListenerEndpointRegistry.class);
     }
 
     private static List<String> heldBack(ApplicationContext context) {

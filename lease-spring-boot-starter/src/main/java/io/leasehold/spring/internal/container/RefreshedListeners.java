@@ -1,0 +1,94 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
+import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.CannotLoadBeanClassException;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Keeps Spring from starting the listener of a refresh-scoped bean if it follows a lease. Spring Cloud creates such a bean after
+ * the start, and a registry then starts its container at once. {@link ContextLeases} finds the stopped container with its next
+ * poll. The bean isn't created earlier, because it may read from the running application. Thread-safe.
+ */
+public final class RefreshedListeners implements BeanPostProcessor {
+    private static final Set<String> REGISTRIES = Set.of(
+            "org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry",
+            "org.springframework.jms.config.JmsListenerEndpointRegistry",
+            "org.springframework.kafka.config.KafkaListenerEndpointRegistry",
+            "org.springframework.pulsar.config.PulsarListenerEndpointRegistry");
+
+    private final ConfigurableListableBeanFactory beans;
+
+    public RefreshedListeners(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** The registries of an application without such a bean stay as they are. */
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        List<String> scoped = REGISTRIES.contains(bean.getClass().getName()) ? findScopedListeners() : List.of();
+        if (scoped.isEmpty()) {
+            return bean;
+        }
+        ProxyFactory proxy = new ProxyFactory(bean);
+        proxy.setProxyTargetClass(true);
+        proxy.addAdvice((MethodInterceptor) call -> register(call, scoped));
+        return proxy.getProxy(bean.getClass().getClassLoader());
+    }
+
+    private List<String> findScopedListeners() {
+        return Stream.of(beans.getBeanDefinitionNames())
+                .filter(name ->
+                        "refresh".equals(beans.getMergedBeanDefinition(name).getScope()) && hasListener(name))
+                .toList();
+    }
+
+    private boolean hasListener(String name) {
+        try {
+            Class<?> type = beans.getType(name, false);
+            return type != null
+                    && Stream.concat(
+                                    Stream.of(type),
+                                    LeaderOnlyMethod.allOf(type).stream().map(LeaderOnlyMethod::method))
+                            .anyMatch(
+                                    element -> !ListenerAnnotations.on(element).isEmpty());
+        } catch (CannotLoadBeanClassException | IllegalStateException | LinkageError unloadable) {
+            // A bean that needs a missing library can't be created either.
+            return false;
+        }
+    }
+
+    /** Intercepts {@code registerListenerContainer(endpoint, factory, startImmediately)}. */
+    private @Nullable Object register(MethodInvocation call, List<String> scoped) throws Throwable {
+        @Nullable Object[] arguments = call.getArguments();
+        if (call.getMethod().getName().equals("registerListenerContainer")
+                && arguments.length == 3
+                && Boolean.TRUE.equals(arguments[2])
+                && arguments[0] != null
+                && scoped.stream().anyMatch(beans::isCurrentlyInCreation)
+                && follows(PropertyAccessorFactory.forBeanPropertyAccess(arguments[0]))) {
+            arguments[2] = false;
+        }
+        return call.proceed();
+    }
+
+    /** The listener of a Kafka retry topic follows its main listener. */
+    private boolean follows(BeanWrapper endpoint) {
+        ContextLeases leases = beans.getBeanProvider(ContextLeases.class).getIfUnique();
+        return leases != null
+                && Stream.of("id", "mainListenerId")
+                        .filter(endpoint::isReadableProperty)
+                        .anyMatch(property ->
+                                endpoint.getPropertyValue(property) instanceof String id && leases.selects(id));
+    }
+}
