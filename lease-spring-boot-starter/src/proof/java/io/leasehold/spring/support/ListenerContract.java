@@ -589,21 +589,26 @@ public abstract class ListenerContract {
         ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
             publishOneMore();
-            standby = startWith(context -> {
-                Stream.of(context.getBeanDefinitionNames())
-                        .map(context::getBeanDefinition)
-                        .filter(bean -> String.valueOf(bean.getBeanClassName()).endsWith("$Orders"))
-                        .findFirst()
-                        .orElseThrow()
-                        .setScope("refresh");
-                context.registerBean(RefreshScope.class);
-            });
+            standby = startWith(ListenerContract::scopeTheListener);
             assertThat(standby.container().isRunning()).isFalse();
             publishOneMore();
             assertThatNothingReaches(standby);
         }
         handleOneMore(standby);
         assertThat(output).contains("'orders' is created after the start");
+
+        standby.close();
+        handleOneMore(startWith(ListenerContract::scopeTheListener));
+    }
+
+    private static void scopeTheListener(GenericApplicationContext context) {
+        Stream.of(context.getBeanDefinitionNames())
+                .map(context::getBeanDefinition)
+                .filter(bean -> String.valueOf(bean.getBeanClassName()).endsWith("$Orders"))
+                .findFirst()
+                .orElseThrow()
+                .setScope("refresh");
+        context.registerBean(RefreshScope.class);
     }
 
     /** Also with properties of one technology that decide on what becomes of a refused message. */

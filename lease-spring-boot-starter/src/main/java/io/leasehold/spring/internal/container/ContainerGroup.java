@@ -16,10 +16,12 @@ import io.leasehold.spring.internal.work.TermPreparation;
 import io.leasehold.spring.internal.work.WorkCounts;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,6 +49,7 @@ public final class ContainerGroup implements MessageGate.Group {
     private final LongAdder startFailures = new LongAdder();
     private final GroupProgress progress;
     private final Map<String, ManagedContainer> containers = new ConcurrentHashMap<>();
+    private final Set<String> deferred = new HashSet<>();
     private final AtomicBoolean reconciling = new AtomicBoolean();
     /** The term for which containers are started. Null once their stop has begun. */
     private volatile @Nullable Lease term;
@@ -190,8 +193,26 @@ public final class ContainerGroup implements MessageGate.Group {
         ManagedContainer added = new ManagedContainer(
                 container, runtime.workers(), new FailureStreak(lease.settings(), startAttempts, runtime.clock()));
         added.stream().forEach(stream -> stream.onGiveUp(this::offerIfDue));
+        if (deferred.contains(container.name())) {
+            // The guard has to be in place before the start.
+            added.holdBack();
+        }
         containers.put(container.name(), added);
-        withSupervisor(current -> current.add(added));
+        boolean starts = deferred.remove(container.name());
+        withSupervisor(current -> current.add(added, starts));
+    }
+
+    /**
+     * Takes over the start of a container that isn't added yet, even if a term begins before it is. Returns false on the
+     * leader, where the caller starts it.
+     */
+    synchronized boolean deferStart(String name) {
+        Lease current = term;
+        boolean isStandby = current == null || !current.isHeld();
+        if (isStandby) {
+            deferred.add(name);
+        }
+        return isStandby;
     }
 
     /** The listeners' names, without the streams. Doesn't call the containers, which might block. */

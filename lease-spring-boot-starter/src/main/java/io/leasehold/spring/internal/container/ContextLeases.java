@@ -105,6 +105,8 @@ public final class ContextLeases
         if (event instanceof ContextClosedEvent) {
             closeLeases();
         } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
+            // Spring Cloud has just created the refresh-scoped beans, whose listeners shouldn't wait for the next poll.
+            findLate(leases.get());
             FirstElection.await(context, leases.get(), electionTimeout);
         }
     }
@@ -179,10 +181,13 @@ public final class ContextLeases
     }
 
     private void poll(List<ManagedLease> leases) {
+        findLate(leases);
+        leases.forEach(lease -> lease.group().reconcile());
+    }
+
+    private synchronized void findLate(List<ManagedLease> leases) {
         try {
-            synchronized (this) {
-                registry.findLate(leases);
-            }
+            registry.findLate(leases);
             failing = false;
         } catch (RuntimeException e) {
             if (!failing) {
@@ -190,7 +195,6 @@ public final class ContextLeases
             }
             failing = true;
         }
-        leases.forEach(lease -> lease.group().reconcile());
     }
 
     private synchronized Set<String> find(boolean complete) {
@@ -205,12 +209,17 @@ public final class ContextLeases
                 .toList();
     }
 
-    /** Whether a listener with this id follows a lease, once it exists. */
-    boolean selects(String id) {
+    /**
+     * Takes over the start of a new listener if this instance is a standby for it, and returns whether it has.
+     *
+     * @param selectedAs the id under which a lease would select the listener
+     */
+    boolean deferStart(String id, String selectedAs) {
         return leases.get().stream()
-                .anyMatch(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
-                        || lease.listenerNames().contains(id)
-                        || leaderOnly.listenersOf(lease.work()).contains(id));
+                .filter(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
+                        || lease.listenerNames().contains(selectedAs)
+                        || leaderOnly.listenersOf(lease.work()).contains(selectedAs))
+                .anyMatch(lease -> lease.group().deferStart(id));
     }
 
     private static void requireHeldBack(ManagedLease lease) {

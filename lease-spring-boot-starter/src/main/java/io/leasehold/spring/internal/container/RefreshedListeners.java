@@ -16,7 +16,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Keeps Spring from starting the listener of a refresh-scoped bean if it follows a lease. Spring Cloud creates such a bean after
+ * Keeps Spring from starting the listener of a refresh-scoped bean on a standby. Spring Cloud creates such a bean after
  * the start, and a registry then starts its container at once. {@link ContextLeases} finds the stopped container with its next
  * poll. The bean isn't created earlier, because it may read from the running application. Thread-safe.
  */
@@ -76,19 +76,19 @@ public final class RefreshedListeners implements BeanPostProcessor {
                 && Boolean.TRUE.equals(arguments[2])
                 && arguments[0] != null
                 && scoped.stream().anyMatch(beans::isCurrentlyInCreation)
-                && follows(PropertyAccessorFactory.forBeanPropertyAccess(arguments[0]))) {
+                && deferStart(PropertyAccessorFactory.forBeanPropertyAccess(arguments[0]))) {
             arguments[2] = false;
         }
         return call.proceed();
     }
 
-    /** The listener of a Kafka retry topic follows its main listener. */
-    private boolean follows(BeanWrapper endpoint) {
+    private boolean deferStart(BeanWrapper endpoint) {
+        // The listener of a Kafka retry topic follows its main listener.
+        Object main =
+                endpoint.isReadableProperty("mainListenerId") ? endpoint.getPropertyValue("mainListenerId") : null;
         ContextLeases leases = beans.getBeanProvider(ContextLeases.class).getIfUnique();
         return leases != null
-                && Stream.of("id", "mainListenerId")
-                        .filter(endpoint::isReadableProperty)
-                        .anyMatch(property ->
-                                endpoint.getPropertyValue(property) instanceof String id && leases.selects(id));
+                && endpoint.getPropertyValue("id") instanceof String id
+                && leases.deferStart(id, main instanceof String mainId ? mainId : id);
     }
 }

@@ -50,17 +50,21 @@ final class TermSupervisor {
 
     /** Doesn't block. The result completes when all containers have started, or when the term begins to end. */
     CompletableFuture<?> startAll(Collection<ManagedContainer> containers) {
-        containers.forEach(this::add);
+        containers.forEach(container -> add(container, false));
         CompletableFuture<?>[] starts =
                 supervisors.values().stream().map(ContainerSupervisor::start).toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.anyOf(CompletableFuture.allOf(starts), term.whenSurrendering());
     }
 
-    /** The application starts a container that it adds during the term, unless that replaces one which was being retried. */
-    void add(ManagedContainer container) {
+    /**
+     * The application starts a container that it adds during the term, unless that replaces one which was being retried.
+     *
+     * @param deferred whether the starter has prevented that start
+     */
+    void add(ManagedContainer container, boolean deferred) {
         ContainerSupervisor added = new ContainerSupervisor(container, setup);
         ContainerSupervisor replaced = supervisors.put(container.name(), added);
-        if (replaced != null && replaced.retire()) {
+        if ((replaced != null && replaced.retire()) || deferred) {
             CompletableFuture<Void> unused = added.start();
         }
     }

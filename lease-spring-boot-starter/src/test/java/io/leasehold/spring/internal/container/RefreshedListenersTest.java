@@ -10,6 +10,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.container.WhatFollowsTest.Payments;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
@@ -33,6 +34,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jms.annotation.EnableJms;
@@ -135,6 +137,48 @@ class RefreshedListenersTest {
                     other.close();
 
                     await().until(registry(context)::isRunning);
+                });
+    }
+
+    @Test
+    void theFirstLeaderStartsTheListener() {
+        other.close();
+        withJms.withUserConfiguration(Annotated.class).run(context -> await().until(registry(context)::isRunning));
+    }
+
+    @Test
+    void onTheLeaderSpringStartsANewListenerAtOnce() {
+        other.close();
+        withJms.withUserConfiguration(Unnamed.class)
+                .withPropertyValues("lease.listeners=*")
+                .run(context -> {
+                    await().until(registry(context)::isRunning);
+                    refreshAndUse(context, Unnamed.class);
+
+                    assertThat(registry(context).getListenerContainers())
+                            .hasSize(2)
+                            .allMatch(Lifecycle::isRunning);
+                });
+    }
+
+    @Test
+    void aTermThatBeginsBeforeTheNextPollStartsTheListenerToo() {
+        withJms.withUserConfiguration(Unnamed.class)
+                .withPropertyValues("lease.listeners=*")
+                .run(context -> {
+                    // The search for containers needs this lock.
+                    synchronized (context.getBean(ContextLeases.class)) {
+                        refreshAndUse(context, Unnamed.class);
+                        other.close();
+                        await().until(() -> context.getBean(LeaderLifecycle.class)
+                                        .listeners()
+                                        .stage()
+                                == Stage.STARTED);
+                    }
+
+                    await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
+                            .hasSize(2)
+                            .allMatch(Lifecycle::isRunning));
                 });
     }
 
