@@ -105,8 +105,6 @@ public final class ContextLeases
         if (event instanceof ContextClosedEvent) {
             closeLeases();
         } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
-            // Spring Cloud has just created the refresh-scoped beans, whose listeners shouldn't wait for the next poll.
-            findLate(leases.get());
             FirstElection.await(context, leases.get(), electionTimeout);
         }
     }
@@ -181,13 +179,13 @@ public final class ContextLeases
     }
 
     private void poll(List<ManagedLease> leases) {
-        findLate(leases);
+        findLate();
         leases.forEach(lease -> lease.group().reconcile());
     }
 
-    private synchronized void findLate(List<ManagedLease> leases) {
+    synchronized void findLate() {
         try {
-            registry.findLate(leases);
+            registry.findLate(leases.get());
             failing = false;
         } catch (RuntimeException e) {
             if (!failing) {
@@ -215,11 +213,13 @@ public final class ContextLeases
      * @param selectedAs the id under which a lease would select the listener
      */
     boolean deferStart(String id, String selectedAs) {
-        return leases.get().stream()
+        List<ManagedLease> selecting = leases.get().stream()
                 .filter(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
                         || lease.listenerNames().contains(selectedAs)
                         || leaderOnly.listenersOf(lease.work()).contains(selectedAs))
-                .anyMatch(lease -> lease.group().deferStart(id));
+                .toList();
+        // No lease would ever add a listener that several select.
+        return selecting.size() == 1 && selecting.get(0).group().deferStart(id);
     }
 
     private static void requireHeldBack(ManagedLease lease) {

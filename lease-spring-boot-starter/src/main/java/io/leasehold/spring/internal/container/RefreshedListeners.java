@@ -14,13 +14,17 @@ import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.CannotLoadBeanClassException;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.Ordered;
 
 /**
  * Keeps Spring from starting the listener of a refresh-scoped bean on a standby. Spring Cloud creates such a bean after
- * the start, and a registry then starts its container at once. {@link ContextLeases} finds the stopped container with its next
- * poll. The bean isn't created earlier, because it may read from the running application. Thread-safe.
+ * the start, and a registry then starts its container at once. {@link ContextLeases} then finds the stopped container.
+ * The bean isn't created earlier, because it may read from the running application. Thread-safe.
  */
-public final class RefreshedListeners implements BeanPostProcessor {
+public final class RefreshedListeners
+        implements BeanPostProcessor, ApplicationListener<ContextRefreshedEvent>, Ordered {
     private static final Set<String> REGISTRIES = Set.of(
             "org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry",
             "org.springframework.jms.config.JmsListenerEndpointRegistry",
@@ -28,6 +32,9 @@ public final class RefreshedListeners implements BeanPostProcessor {
             "org.springframework.pulsar.config.PulsarListenerEndpointRegistry");
 
     private final ConfigurableListableBeanFactory beans;
+
+    /** Null until the start of a listener was deferred. */
+    private volatile @Nullable ContextLeases deferredTo;
 
     public RefreshedListeners(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -87,8 +94,27 @@ public final class RefreshedListeners implements BeanPostProcessor {
         Object main =
                 endpoint.isReadableProperty("mainListenerId") ? endpoint.getPropertyValue("mainListenerId") : null;
         ContextLeases leases = beans.getBeanProvider(ContextLeases.class).getIfUnique();
-        return leases != null
+        boolean isDeferred = leases != null
                 && endpoint.getPropertyValue("id") instanceof String id
                 && leases.deferStart(id, main instanceof String mainId ? mainId : id);
+        if (isDeferred) {
+            deferredTo = leases;
+        }
+        return isDeferred;
+    }
+
+    /** Lets the first term start these listeners with the others. */
+    @Override
+    public void onApplicationEvent(ContextRefreshedEvent event) {
+        ContextLeases leases = deferredTo;
+        if (leases != null) {
+            leases.findLate();
+        }
+    }
+
+    /** After Spring Cloud has created the beans, and before the leases hold their containers back and join the election. */
+    @Override
+    public int getOrder() {
+        return ContextLeases.ORDER - 2;
     }
 }

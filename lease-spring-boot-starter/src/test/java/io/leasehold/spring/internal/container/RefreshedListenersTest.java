@@ -130,7 +130,7 @@ class RefreshedListenersTest {
                 .withPropertyValues("lease.listeners=" + (bean == Unnamed.class ? "*" : ""))
                 .run(context -> {
                     assertThat(registry(context).isRunning()).isFalse();
-                    await().untilAsserted(() -> assertThat(log).containsOnlyOnce(WARNING));
+                    assertThat(log).containsOnlyOnce(WARNING);
                     assertThat(heldBack(context)).hasSize(1);
                     verifyNoInteractions(broker);
 
@@ -179,6 +179,23 @@ class RefreshedListenersTest {
                     await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
                             .hasSize(2)
                             .allMatch(Lifecycle::isRunning));
+                });
+    }
+
+    @Test
+    void aListenerThatTwoLeasesSelectIsLeftToSpring(CapturedOutput log) {
+        new ApplicationContextRunner()
+                .withUserConfiguration(Replica.Application.class, RefreshAutoConfiguration.class, Jms.class)
+                .withUserConfiguration(Unnamed.class)
+                .withBean(ConnectionFactory.class, () -> broker)
+                .withPropertyValues(
+                        "spring.application.name=shop",
+                        "lease.store=none",
+                        "lease.leases.orders.listeners=*",
+                        "lease.leases.payments.listeners=*")
+                .run(context -> {
+                    assertThat(registry(context).isRunning()).isTrue();
+                    await().untilAsserted(() -> assertThat(log).contains("follows two leases"));
                 });
     }
 
