@@ -41,9 +41,11 @@ class LeaseSpreadTest {
                 .count();
     }
 
+    /** The first instance takes a lease back, and keeps it, unless the second claims it within a renew interval. */
     @Test
     void eachInstanceLeadsItsShareOfTheLeasesAndTheLastOneAll() {
-        ApplicationContextRunner shared = runner.withPropertyValues("lease.file.path=" + directory);
+        ApplicationContextRunner shared =
+                runner.withPropertyValues("lease.file.path=" + directory, "lease.renew-interval=3s");
         shared.run(first -> {
             await().atMost(LONG).until(() -> led(first) == 4);
             shared.run(second -> {
