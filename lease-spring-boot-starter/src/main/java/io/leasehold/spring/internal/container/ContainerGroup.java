@@ -203,16 +203,16 @@ public final class ContainerGroup implements MessageGate.Group {
     }
 
     /**
-     * Takes over the start of a container that isn't added yet, even if a term begins before it is. Returns false on the
-     * leader, where the caller starts it.
+     * Takes over the start of a container that isn't added yet, even if a term begins before it is. Returns false if the
+     * caller has to start it: on the leader, and for a known name, whose old container a term could start instead.
      */
     synchronized boolean deferStart(String name) {
         Lease current = term;
-        boolean isStandby = current == null || !current.isHeld();
-        if (isStandby) {
+        boolean defers = (current == null || !current.isHeld()) && !containers.containsKey(name);
+        if (defers) {
             deferred.add(name);
         }
-        return isStandby;
+        return defers;
     }
 
     /** The listeners' names, without the streams. Doesn't call the containers, which might block. */

@@ -12,8 +12,10 @@ import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -49,6 +51,7 @@ public final class ContextLeases
     private final LeaderOnlyRegistry leaderOnly;
     private final Supplier<List<ManagedLease>> leases;
     private final ContainerRegistry registry;
+    private final Map<String, Runnable> fallbacks = new ConcurrentHashMap<>();
     private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
     private boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
@@ -184,14 +187,19 @@ public final class ContextLeases
     }
 
     synchronized void findLate() {
+        Map<String, Runnable> due = Map.copyOf(fallbacks);
         try {
             registry.findLate(leases.get());
             failing = false;
+            due.forEach(fallbacks::remove);
         } catch (RuntimeException e) {
             if (!failing) {
                 LOG.warn("Can't look for new listener containers; retrying", e);
             }
             failing = true;
+            if (e instanceof LeaseConfigurationException) {
+                fallbacks.values().removeIf(LeaseRuntime.of(context)::tryRun);
+            }
         }
     }
 
@@ -213,13 +221,18 @@ public final class ContextLeases
      * @param selectedAs the id under which a lease would select the listener
      */
     boolean deferStart(String id, String selectedAs) {
-        List<ManagedLease> selecting = leases.get().stream()
+        return leases.get().stream()
                 .filter(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
                         || lease.listenerNames().contains(selectedAs)
                         || leaderOnly.listenersOf(lease.work()).contains(selectedAs))
-                .toList();
-        // No lease would ever add a listener that several select.
-        return selecting.size() == 1 && selecting.get(0).group().deferStart(id);
+                .findFirst()
+                .map(lease -> lease.group().deferStart(id))
+                .orElse(false);
+    }
+
+    /** Runs the start of a deferred listener if the next search refuses the configuration, and so adds no container. */
+    void startIfRefused(String id, Runnable start) {
+        fallbacks.put(id, start);
     }
 
     private static void requireHeldBack(ManagedLease lease) {

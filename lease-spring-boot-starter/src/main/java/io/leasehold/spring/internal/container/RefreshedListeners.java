@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
 import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -15,8 +16,11 @@ import org.springframework.beans.factory.CannotLoadBeanClassException;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Keeps Spring from starting the listener of a refresh-scoped bean on a standby. Spring Cloud creates such a bean after
@@ -49,7 +53,7 @@ public final class RefreshedListeners
         }
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(true);
-        proxy.addAdvice((MethodInterceptor) call -> register(call, scoped));
+        proxy.addAdvice((MethodInterceptor) call -> register(call, bean, scoped));
         return proxy.getProxy(bean.getClass().getClassLoader());
     }
 
@@ -76,31 +80,42 @@ public final class RefreshedListeners
     }
 
     /** Intercepts {@code registerListenerContainer(endpoint, factory, startImmediately)}. */
-    private @Nullable Object register(MethodInvocation call, List<String> scoped) throws Throwable {
+    private @Nullable Object register(MethodInvocation call, Object registry, List<String> scoped) throws Throwable {
         @Nullable Object[] arguments = call.getArguments();
         if (call.getMethod().getName().equals("registerListenerContainer")
                 && arguments.length == 3
                 && Boolean.TRUE.equals(arguments[2])
                 && arguments[0] != null
-                && scoped.stream().anyMatch(beans::isCurrentlyInCreation)
-                && deferStart(PropertyAccessorFactory.forBeanPropertyAccess(arguments[0]))) {
-            arguments[2] = false;
+                && scoped.stream().anyMatch(beans::isCurrentlyInCreation)) {
+            BeanWrapper endpoint = PropertyAccessorFactory.forBeanPropertyAccess(arguments[0]);
+            ContextLeases leases = beans.getBeanProvider(ContextLeases.class).getIfUnique();
+            if (leases != null
+                    && endpoint.getPropertyValue("id") instanceof String id
+                    && leases.deferStart(id, mainIdOf(endpoint, id))) {
+                deferredTo = leases;
+                arguments[2] = false;
+                call.proceed();
+                leases.startIfRefused(id, () -> start(registry, id));
+                return null;
+            }
         }
         return call.proceed();
     }
 
-    private boolean deferStart(BeanWrapper endpoint) {
-        // The listener of a Kafka retry topic follows its main listener.
-        Object main =
-                endpoint.isReadableProperty("mainListenerId") ? endpoint.getPropertyValue("mainListenerId") : null;
-        ContextLeases leases = beans.getBeanProvider(ContextLeases.class).getIfUnique();
-        boolean isDeferred = leases != null
-                && endpoint.getPropertyValue("id") instanceof String id
-                && leases.deferStart(id, main instanceof String mainId ? mainId : id);
-        if (isDeferred) {
-            deferredTo = leases;
+    /** The listener of a Kafka retry topic follows its main listener. */
+    private static String mainIdOf(BeanWrapper endpoint, String id) {
+        return endpoint.isReadableProperty("mainListenerId")
+                        && endpoint.getPropertyValue("mainListenerId") instanceof String main
+                ? main
+                : id;
+    }
+
+    private static void start(Object registry, String id) {
+        Method lookup = ClassUtils.getMethod(registry.getClass(), "getListenerContainer", String.class);
+        if (ReflectionUtils.invokeMethod(lookup, registry, id) instanceof SmartLifecycle container
+                && container.isAutoStartup()) {
+            container.start();
         }
-        return isDeferred;
     }
 
     /** Lets the first term start these listeners with the others. */

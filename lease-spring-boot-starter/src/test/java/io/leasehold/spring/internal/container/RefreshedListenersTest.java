@@ -10,6 +10,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.container.WhatFollowsTest.Payments;
 import io.leasehold.spring.support.Replica;
@@ -17,8 +18,11 @@ import io.leasehold.store.LeaseStore;
 import jakarta.jms.ConnectionFactory;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.MockConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -35,12 +40,18 @@ import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
+import org.springframework.kafka.annotation.EnableKafka;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.mock.MockConsumerFactory;
 
 /** A standby holds back the listener of a refresh-scoped bean, which Spring Cloud creates after the start. */
 @NullMarked
@@ -117,6 +128,51 @@ class RefreshedListenersTest {
     @RefreshScope
     static class Settings {}
 
+    /** Has the id of a singleton listener of another kind. */
+    @RefreshScope
+    static class Ambiguous {
+        @LeaderOnly
+        @JmsListener(id = "orders", destination = "orders")
+        public void receive(String order) {}
+    }
+
+    static class OrderEvents {
+        @KafkaListener(id = "orders", topics = "orders")
+        public void receive(String order) {}
+    }
+
+    @RefreshScope
+    static class Reregistering implements DisposableBean {
+        private final KafkaListenerEndpointRegistry registry;
+
+        Reregistering(KafkaListenerEndpointRegistry registry) {
+            this.registry = registry;
+        }
+
+        @LeaderOnly
+        @KafkaListener(id = "orders", topics = "orders", autoStartup = "${orders.auto-startup}")
+        public void receive(String order) {}
+
+        @Override
+        public void destroy() {
+            Optional.ofNullable(registry.unregisterListenerContainer("orders")).ifPresent(Lifecycle::stop);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableKafka
+    static class Kafka {
+        @Bean
+        ConcurrentKafkaListenerContainerFactory<String, String> kafkaListenerContainerFactory() {
+            ConcurrentKafkaListenerContainerFactory<String, String> factory =
+                    new ConcurrentKafkaListenerContainerFactory<>();
+            factory.setConsumerFactory(new MockConsumerFactory<>(() -> new MockConsumer<>("earliest")));
+            // The mock's poll doesn't block.
+            factory.getContainerProperties().setIdleBetweenPolls(50);
+            return factory;
+        }
+    }
+
     @BeforeEach
     void leadElsewhere() {
         other.start();
@@ -166,15 +222,7 @@ class RefreshedListenersTest {
         withJms.withUserConfiguration(Unnamed.class)
                 .withPropertyValues("lease.listeners=*")
                 .run(context -> {
-                    // The search for containers needs this lock.
-                    synchronized (context.getBean(ContextLeases.class)) {
-                        refreshAndUse(context, Unnamed.class);
-                        other.close();
-                        await().until(() -> context.getBean(LeaderLifecycle.class)
-                                        .listeners()
-                                        .stage()
-                                == Stage.STARTED);
-                    }
+                    refreshAndLeadBeforeTheNextPoll(context, Unnamed.class);
 
                     await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
                             .hasSize(2)
@@ -194,8 +242,70 @@ class RefreshedListenersTest {
                         "lease.leases.orders.listeners=*",
                         "lease.leases.payments.listeners=*")
                 .run(context -> {
-                    assertThat(registry(context).isRunning()).isTrue();
+                    await().until(registry(context)::isRunning);
                     await().untilAsserted(() -> assertThat(log).contains("follows two leases"));
+                });
+    }
+
+    @Test
+    void aListenerWithAnAmbiguousIdIsLeftToSpring(CapturedOutput log) {
+        other.close();
+        withJms.withUserConfiguration(Kafka.class, OrderEvents.class, Ambiguous.class)
+                .withPropertyValues("lease.listeners=")
+                .run(context -> {
+                    await().until(registry(context)::isRunning);
+                    assertThat(log).contains("both named 'orders'");
+                });
+    }
+
+    /** The term starts the listener's old container, which then can't be replaced. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aListenerThatIsRegisteredAgainJustBeforeATermStarts(boolean autoStartup) {
+        standby.withUserConfiguration(Kafka.class, Reregistering.class)
+                .withPropertyValues("lease.listeners=", "orders.auto-startup=" + autoStartup)
+                .run(context -> {
+                    refreshAndLeadBeforeTheNextPoll(context, Reregistering.class);
+
+                    await().until(orders(context)::isRunning);
+                });
+    }
+
+    /** A start on another thread could follow the bean's next destruction, and nothing would stop that container. */
+    @Test
+    void aListenerThatIsRegisteredAgainStartsWithItsBeanAndIsThenStopped() {
+        standby.withUserConfiguration(Kafka.class, Reregistering.class)
+                .withPropertyValues("lease.listeners=", "orders.auto-startup=true")
+                .run(context -> {
+                    synchronized (context.getBean(ContextLeases.class)) {
+                        refreshAndUse(context, Reregistering.class);
+                        assertThat(orders(context).isRunning()).isTrue();
+                    }
+
+                    await().until(() -> !orders(context).isRunning());
+                });
+    }
+
+    @Test
+    void aSearchThatFailsBrieflyStartsNothingOnAStandby() {
+        AtomicBoolean failing = new AtomicBoolean();
+        ListenerSource source = () -> {
+            if (failing.get()) {
+                throw new IllegalStateException("A container was just unregistered");
+            }
+            return Stream.empty();
+        };
+        withJms.withUserConfiguration(Unnamed.class)
+                .withBean(ListenerSource.class, () -> source)
+                .withPropertyValues("lease.listeners=*")
+                .run(context -> {
+                    failing.set(true);
+                    refreshAndUse(context, Unnamed.class);
+                    context.getBean(ContextLeases.class).findLate();
+                    failing.set(false);
+
+                    await().until(() -> heldBack(context).size() == 2);
+                    verifyNoInteractions(broker);
                 });
     }
 
@@ -256,6 +366,16 @@ class RefreshedListenersTest {
                         .hasStackTraceContaining("already registered"));
     }
 
+    private void refreshAndLeadBeforeTheNextPoll(ApplicationContext context, Class<?> bean) {
+        // The search for containers needs this lock.
+        synchronized (context.getBean(ContextLeases.class)) {
+            refreshAndUse(context, bean);
+            other.close();
+            await().until(() ->
+                    context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+        }
+    }
+
     private static void refreshAndUse(ApplicationContext context, Class<?> bean) {
         context.getBean(org.springframework.cloud.context.scope.refresh.RefreshScope.class)
                 .refreshAll();
@@ -266,6 +386,11 @@ class RefreshedListenersTest {
 
     private static JmsListenerEndpointRegistry registry(ApplicationContext context) {
         return context.getBean(JmsListenerEndpointRegistry.class);
+    }
+
+    private static SmartLifecycle orders(ApplicationContext context) {
+        return Objects.requireNonNull(
+                context.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("orders"));
     }
 
     private static List<String> heldBack(ApplicationContext context) {
