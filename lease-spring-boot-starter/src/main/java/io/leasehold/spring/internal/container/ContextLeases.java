@@ -53,7 +53,7 @@ public final class ContextLeases
     private final ContainerRegistry registry;
     private final Map<String, Runnable> fallbacks = new ConcurrentHashMap<>();
     private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
-    private boolean failing;
+    private volatile boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
 
     /**
@@ -193,13 +193,12 @@ public final class ContextLeases
             failing = false;
             due.forEach(fallbacks::remove);
         } catch (RuntimeException e) {
-            if (!failing) {
+            if (failing) {
+                fallbacks.values().removeIf(LeaseRuntime.of(context)::tryRun);
+            } else {
                 LOG.warn("Can't look for new listener containers; retrying", e);
             }
             failing = true;
-            if (e instanceof LeaseConfigurationException) {
-                fallbacks.values().removeIf(LeaseRuntime.of(context)::tryRun);
-            }
         }
     }
 
@@ -221,6 +220,9 @@ public final class ContextLeases
      * @param selectedAs the id under which a lease would select the listener
      */
     boolean deferStart(String id, String selectedAs) {
+        if (failing) {
+            return false;
+        }
         return leases.get().stream()
                 .filter(lease -> lease.listenerNames().contains(ListenerNames.EVERY)
                         || lease.listenerNames().contains(selectedAs)
@@ -230,8 +232,8 @@ public final class ContextLeases
                 .orElse(false);
     }
 
-    /** Runs the start of a deferred listener if the next search refuses the configuration, and so adds no container. */
-    void startIfRefused(String id, Runnable start) {
+    /** Runs the start of a deferred listener if the search keeps failing, because no lease can add its container then. */
+    void startIfSearchFails(String id, Runnable start) {
         fallbacks.put(id, start);
     }
 

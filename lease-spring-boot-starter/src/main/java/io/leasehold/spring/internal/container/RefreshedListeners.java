@@ -95,7 +95,7 @@ public final class RefreshedListeners
                 deferredTo = leases;
                 arguments[2] = false;
                 call.proceed();
-                leases.startIfRefused(id, () -> start(registry, id));
+                leases.startIfSearchFails(id, () -> start(registry, id));
                 return null;
             }
         }

@@ -61,6 +61,7 @@ class RefreshedListenersTest {
 
     private final LeaseStore store = MemoryStores.lease();
     private final ConnectionFactory broker = mock();
+    private final AtomicBoolean sourceFails = new AtomicBoolean();
 
     @AutoClose
     private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
@@ -287,26 +288,39 @@ class RefreshedListenersTest {
     }
 
     @Test
-    void aSearchThatFailsBrieflyStartsNothingOnAStandby() {
-        AtomicBoolean failing = new AtomicBoolean();
-        ListenerSource source = () -> {
-            if (failing.get()) {
-                throw new IllegalStateException("A container was just unregistered");
+    void aSearchThatFailsOnceStartsNothingOnAStandby() {
+        withFaultySource().run(context -> {
+            ContextLeases leases = context.getBean(ContextLeases.class);
+            synchronized (leases) {
+                refreshAndUse(context, Unnamed.class);
+                sourceFails.set(true);
+                leases.findLate();
+                sourceFails.set(false);
             }
-            return Stream.empty();
-        };
-        withJms.withUserConfiguration(Unnamed.class)
-                .withBean(ListenerSource.class, () -> source)
-                .withPropertyValues("lease.listeners=*")
-                .run(context -> {
-                    failing.set(true);
-                    refreshAndUse(context, Unnamed.class);
-                    context.getBean(ContextLeases.class).findLate();
-                    failing.set(false);
 
-                    await().until(() -> heldBack(context).size() == 2);
-                    verifyNoInteractions(broker);
-                });
+            await().until(() -> heldBack(context).size() == 2);
+            verifyNoInteractions(broker);
+        });
+    }
+
+    @Test
+    void whileTheSearchKeepsFailingNewListenersAreLeftToSpring() {
+        withFaultySource().run(context -> {
+            synchronized (context.getBean(ContextLeases.class)) {
+                refreshAndUse(context, Unnamed.class);
+                sourceFails.set(true);
+            }
+            await().until(registry(context)::isRunning);
+
+            synchronized (context.getBean(ContextLeases.class)) {
+                refreshAndUse(context, Unnamed.class);
+
+                assertThat(registry(context).getListenerContainers())
+                        .hasSize(3)
+                        .filteredOn(Lifecycle::isRunning)
+                        .hasSize(2);
+            }
+        });
     }
 
     @Test
@@ -364,6 +378,18 @@ class RefreshedListenersTest {
         withJms.withUserConfiguration(Annotated.class)
                 .run(context -> assertThatThrownBy(() -> refreshAndUse(context, Annotated.class))
                         .hasStackTraceContaining("already registered"));
+    }
+
+    private ApplicationContextRunner withFaultySource() {
+        ListenerSource source = () -> {
+            if (sourceFails.get()) {
+                throw new IllegalStateException("The source is broken");
+            }
+            return Stream.empty();
+        };
+        return withJms.withUserConfiguration(Unnamed.class)
+                .withBean(ListenerSource.class, () -> source)
+                .withPropertyValues("lease.listeners=*");
     }
 
     private void refreshAndLeadBeforeTheNextPoll(ApplicationContext context, Class<?> bean) {
