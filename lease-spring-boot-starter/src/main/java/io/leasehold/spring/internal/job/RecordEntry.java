@@ -142,9 +142,13 @@ final class RecordEntry {
         return holds(term, record) || record.format().equals(COMMITTED.get());
     }
 
+    private void keepInOrder(Lease term) {
+        state(term).keepInOrder(key, new Order(parse(text(term))));
+    }
+
     /** Writes outside any transaction. */
     void write(Lease term, JobRecord record) {
-        state(term).keepInOrder(key, new Order(parse(text(term))));
+        keepInOrder(term);
         state(term).commitAlone(Map.of(key, record.format()), Set.of());
     }
 
@@ -155,7 +159,7 @@ final class RecordEntry {
      */
     boolean writeWithTransaction(Lease term, JobRecord record, boolean deferrable) {
         COMMITTED.remove();
-        state(term).keepInOrder(key, new Order(parse(text(term))));
+        keepInOrder(term);
         if (deferrable) {
             state(term).allowDeferring(key);
         }
