@@ -67,8 +67,9 @@ public @interface LeaderOnly {
      * is planned, so a busy scheduler or executor can begin the run later.
      *
      * <p>With {@code @Async}, a run that is still queued or retrying at the next scheduled time can commit after the
-     * later run. If it meets a pause or another run, it is reported as missed instead. A hand-over drops it. A run
-     * that the executor discards is lost without a report. A fixed delay counts from the submission of a run.
+     * later run. If the job is paused or running when the late run begins, that run is reported as missed instead. A
+     * hand-over drops a late run. A run that the executor discards is lost without a report. A fixed delay counts from
+     * the submission of a run.
      *
      * <p>With {@code @Transactional} on the state's database, a run and its record commit together. Otherwise a run can
      * be repeated. {@link ScheduledTime} gives the job its scheduled time.

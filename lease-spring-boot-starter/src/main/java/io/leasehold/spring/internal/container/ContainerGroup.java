@@ -203,8 +203,8 @@ public final class ContainerGroup implements MessageGate.Group {
     }
 
     /**
-     * Takes over the start of a container that isn't added yet, even if a term begins before it is. Returns false if the
-     * caller has to start it: on the leader, and for a known name, whose old container a term could start instead.
+     * Defers the start of a new container until it has been added and this instance leads. Returns false if the caller
+     * has to start it: on the leader, or if the name is already in use, because a term could start the old container.
      */
     synchronized boolean deferStart(String name) {
         Lease current = term;

@@ -51,7 +51,10 @@ public final class ContextLeases
     private final LeaderOnlyRegistry leaderOnly;
     private final Supplier<List<ManagedLease>> leases;
     private final ContainerRegistry registry;
+
+    /** The start of each deferred listener, by id, until a search that began after its registration has succeeded. */
     private final Map<String, Runnable> fallbacks = new ConcurrentHashMap<>();
+
     private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
     private volatile boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
@@ -215,7 +218,7 @@ public final class ContextLeases
     }
 
     /**
-     * Takes over the start of a new listener if this instance is a standby for it, and returns whether it has.
+     * Defers the start of a new listener if this instance is a standby for it. Returns false if the caller has to start it.
      *
      * @param selectedAs the id under which a lease would select the listener
      */
@@ -232,7 +235,7 @@ public final class ContextLeases
                 .orElse(false);
     }
 
-    /** Runs the start of a deferred listener if the search keeps failing, because no lease can add its container then. */
+    /** Starts a deferred listener if the search fails twice in a row, because no lease could then start it. */
     void startIfSearchFails(String id, Runnable start) {
         fallbacks.put(id, start);
     }
