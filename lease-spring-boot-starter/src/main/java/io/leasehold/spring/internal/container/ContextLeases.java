@@ -12,10 +12,8 @@ import io.leasehold.spring.internal.runtime.TestSlice;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -51,10 +49,6 @@ public final class ContextLeases
     private final LeaderOnlyRegistry leaderOnly;
     private final Supplier<List<ManagedLease>> leases;
     private final ContainerRegistry registry;
-
-    /** The start of each deferred listener, by id, until a search that began after its registration has succeeded. */
-    private final Map<String, Runnable> fallbacks = new ConcurrentHashMap<>();
-
     private CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
     private volatile boolean failing;
     private Duration electionTimeout = Duration.ofSeconds(3);
@@ -189,20 +183,21 @@ public final class ContextLeases
         leases.forEach(lease -> lease.group().reconcile());
     }
 
-    synchronized void findLate() {
-        Map<String, Runnable> due = Map.copyOf(fallbacks);
+    /** Returns whether the search has succeeded. */
+    synchronized boolean findLate() {
         try {
             registry.findLate(leases.get());
             failing = false;
-            due.forEach(fallbacks::remove);
         } catch (RuntimeException e) {
-            if (failing) {
-                fallbacks.values().removeIf(LeaseRuntime.of(context)::tryRun);
-            } else {
-                LOG.warn("Can't look for new listener containers; retrying", e);
+            if (!failing) {
+                LOG.warn(
+                        "Can't look for new listener containers; retrying. Until that works, no lease starts or stops a"
+                                + " new listener",
+                        e);
             }
             failing = true;
         }
+        return !failing;
     }
 
     private synchronized Set<String> find(boolean complete) {
@@ -233,11 +228,6 @@ public final class ContextLeases
                 .findFirst()
                 .map(lease -> lease.group().deferStart(id))
                 .orElse(false);
-    }
-
-    /** Starts a deferred listener if the search fails twice in a row, because no lease could then start it. */
-    void startIfSearchFails(String id, Runnable start) {
-        fallbacks.put(id, start);
     }
 
     private static void requireHeldBack(ManagedLease lease) {

@@ -4,7 +4,9 @@ import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
 import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -37,8 +39,8 @@ public final class RefreshedListeners
 
     private final ConfigurableListableBeanFactory beans;
 
-    /** Null until the start of a listener was deferred. */
-    private volatile @Nullable ContextLeases deferredTo;
+    /** The registry of each listener whose start was deferred, by the listener's id. */
+    private final Map<String, Object> deferred = new ConcurrentHashMap<>();
 
     public RefreshedListeners(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -92,11 +94,8 @@ public final class RefreshedListeners
             if (leases != null
                     && endpoint.getPropertyValue("id") instanceof String id
                     && leases.deferStart(id, mainIdOf(endpoint, id))) {
-                deferredTo = leases;
+                deferred.put(id, registry);
                 arguments[2] = false;
-                call.proceed();
-                leases.startIfSearchFails(id, () -> start(registry, id));
-                return null;
             }
         }
         return call.proceed();
@@ -110,7 +109,7 @@ public final class RefreshedListeners
                 : id;
     }
 
-    private static void start(Object registry, String id) {
+    private static void start(String id, Object registry) {
         Method lookup = ClassUtils.getMethod(registry.getClass(), "getListenerContainer", String.class);
         if (ReflectionUtils.invokeMethod(lookup, registry, id) instanceof SmartLifecycle container
                 && container.isAutoStartup()) {
@@ -118,13 +117,23 @@ public final class RefreshedListeners
         }
     }
 
-    /** Lets the first term start these listeners with the others. */
+    /**
+     * Lets the first term start these listeners with the others. If the search fails, no lease can start them, so they
+     * start here as they would without the starter. A later start could overlap a shutdown, and lose messages.
+     */
     @Override
     public void onApplicationEvent(ContextRefreshedEvent event) {
-        ContextLeases leases = deferredTo;
-        if (leases != null) {
-            leases.findLate();
+        if (!deferred.isEmpty()
+                && beans.equals(event.getApplicationContext().getAutowireCapableBeanFactory())
+                && !beans.getBean(ContextLeases.class).findLate()) {
+            deferred.forEach(RefreshedListeners::start);
         }
+    }
+
+    /** The context has to wait for this listener. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
     }
 
     /** After Spring Cloud has created the beans, and before the leases hold their containers back and join the election. */

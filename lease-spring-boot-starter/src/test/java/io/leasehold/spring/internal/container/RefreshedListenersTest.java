@@ -16,6 +16,7 @@ import io.leasehold.spring.internal.container.WhatFollowsTest.Payments;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import jakarta.jms.ConnectionFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -243,7 +244,7 @@ class RefreshedListenersTest {
                         "lease.leases.orders.listeners=*",
                         "lease.leases.payments.listeners=*")
                 .run(context -> {
-                    await().until(registry(context)::isRunning);
+                    assertThat(registry(context).isRunning()).isTrue();
                     await().untilAsserted(() -> assertThat(log).contains("follows two leases"));
                 });
     }
@@ -254,7 +255,7 @@ class RefreshedListenersTest {
         withJms.withUserConfiguration(Kafka.class, OrderEvents.class, Ambiguous.class)
                 .withPropertyValues("lease.listeners=")
                 .run(context -> {
-                    await().until(registry(context)::isRunning);
+                    assertThat(registry(context).isRunning()).isTrue();
                     assertThat(log).contains("both named 'orders'");
                 });
     }
@@ -303,23 +304,44 @@ class RefreshedListenersTest {
         });
     }
 
+    /** A later start could overlap a shutdown, where the listener could lose messages. */
     @Test
-    void whileTheSearchKeepsFailingNewListenersAreLeftToSpring() {
+    void aDeferredListenerWaitsUntilTheSearchWorksAgain(CapturedOutput log) {
         withFaultySource().run(context -> {
-            synchronized (context.getBean(ContextLeases.class)) {
+            ContextLeases leases = context.getBean(ContextLeases.class);
+            synchronized (leases) {
                 refreshAndUse(context, Unnamed.class);
                 sourceFails.set(true);
             }
-            await().until(registry(context)::isRunning);
+            leases.findLate();
+            leases.findLate();
 
-            synchronized (context.getBean(ContextLeases.class)) {
-                refreshAndUse(context, Unnamed.class);
+            assertThat(log).contains("no lease starts or stops a new listener");
+            await().during(Duration.ofMillis(200))
+                    .until(() -> !registry(context).isRunning());
+            verifyNoInteractions(broker);
 
-                assertThat(registry(context).getListenerContainers())
-                        .hasSize(3)
-                        .filteredOn(Lifecycle::isRunning)
-                        .hasSize(2);
-            }
+            other.close();
+            sourceFails.set(false);
+
+            await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
+                    .hasSize(2)
+                    .allMatch(Lifecycle::isRunning));
+        });
+    }
+
+    @Test
+    void whileTheSearchFailsNewListenersAreLeftToSpring() {
+        withFaultySource().run(context -> {
+            sourceFails.set(true);
+            context.getBean(ContextLeases.class).findLate();
+
+            refreshAndUse(context, Unnamed.class);
+
+            assertThat(registry(context).getListenerContainers())
+                    .hasSize(2)
+                    .filteredOn(Lifecycle::isRunning)
+                    .hasSize(1);
         });
     }
 
