@@ -295,6 +295,13 @@ public final class ContainerGroup implements MessageGate.Group {
     }
 
     private synchronized CompletableFuture<?> beginStarts(Lease begun, ListenerStopPolicy onStop) {
+        if (!deferred.isEmpty()) {
+            LOG.warn(
+                    "Lease {}: the new listeners {} don't follow the lease until the search for containers finds them,"
+                            + " so they may stay stopped. If that lasts, look for an earlier warning about the search",
+                    name(),
+                    deferred);
+        }
         TermSupervisor next = new TermSupervisor(this, begun, onStop, runtime);
         CompletableFuture<?> started = next.startAll(containers.values());
         supervisor = next;

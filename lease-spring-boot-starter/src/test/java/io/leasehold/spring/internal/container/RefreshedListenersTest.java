@@ -195,6 +195,7 @@ class RefreshedListenersTest {
                     other.close();
 
                     await().until(registry(context)::isRunning);
+                    assertThat(log).doesNotContain("stay stopped");
                 });
     }
 
@@ -322,6 +323,7 @@ class RefreshedListenersTest {
             verifyNoInteractions(broker);
 
             other.close();
+            await().untilAsserted(() -> assertThat(log).containsPattern("new listeners \\[.+] don't follow"));
             sourceFails.set(false);
 
             await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
