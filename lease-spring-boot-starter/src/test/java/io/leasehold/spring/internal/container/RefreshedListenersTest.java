@@ -16,7 +16,6 @@ import io.leasehold.spring.internal.container.WhatFollowsTest.Payments;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import jakarta.jms.ConnectionFactory;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -318,12 +317,16 @@ class RefreshedListenersTest {
             leases.findLate();
 
             assertThat(log).contains("no lease starts or stops a new listener");
-            await().during(Duration.ofMillis(200))
-                    .until(() -> !registry(context).isRunning());
+            assertThat(registry(context).isRunning()).isFalse();
             verifyNoInteractions(broker);
 
             other.close();
-            await().untilAsserted(() -> assertThat(log).containsPattern("new listeners \\[.+] don't follow"));
+            await().until(() ->
+                    context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+            assertThat(registry(context).getListenerContainers())
+                    .filteredOn(Lifecycle::isRunning)
+                    .hasSize(1);
+            assertThat(log).containsPattern("new listeners \\[.+] don't follow");
             sourceFails.set(false);
 
             await().untilAsserted(() -> assertThat(registry(context).getListenerContainers())
