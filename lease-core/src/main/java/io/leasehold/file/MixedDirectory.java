@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.json.Json;
 import io.leasehold.internal.json.Json.UnreadableException;
 import io.leasehold.store.LeaseRecord;
@@ -43,7 +44,8 @@ final class MixedDirectory {
     }
 
     static void warn(Path path, long oldEpoch) {
-        LOG.warn(
+        CheckWarnings.log(
+                LOG,
                 "{}. Only the files term-<epoch>.json are used: they lack the checkpoints of format 1, and may repeat its"
                         + " epochs. Keep them to continue from the current checkpoints. Stop all instances before you move"
                         + " the history that you don't need out of the directory. {}",

@@ -85,7 +85,7 @@ record Mount(String root, Path point, String type, String options) {
     }
 
     /** Whether a takeover is known to lose acknowledged commits on this file system. */
-    boolean losesCheckpoints() {
+    private boolean losesCheckpoints() {
         return isSmb() || type.startsWith("fuse.glusterfs ");
     }
 

@@ -39,20 +39,19 @@ record MountCheck(Path path, FileOperations files) {
         }
     }
 
-    /** Logs the flaw, once for each mount. */
+    /** Logs the flaw and passes it to the check, once for each mount. */
     void report() {
         Mount mount = files.mount(path);
         Mount.Flaw flaw = mount == null ? null : mount.flaw();
         if (mount == null || flaw == null || !REPORTED.add(mount)) {
             return;
         }
+        String warning = path + " " + flaw.what() + ". " + flaw.action();
+        CheckWarnings.add(warning);
         if (flaw.isCertain()) {
-            LOG.error("{} {}. {}", path, flaw.what(), flaw.action());
+            LOG.error("{}", warning);
         } else {
-            LOG.warn("{} {}. {}", path, flaw.what(), flaw.action());
-        }
-        if (mount.losesCheckpoints()) {
-            CheckWarnings.add(path + " " + flaw.what() + ". " + flaw.action());
+            LOG.warn("{}", warning);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.sql.Dialect;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
@@ -34,7 +35,7 @@ final class TableCheck {
             session.execute("update " + table + " set sequence = sequence where name = '' and name = '-'");
             session.execute("insert into " + table + " select * from " + table + " where name = '' and name = '-'");
             if (!facts(session, dialect, table).hasKey()) {
-                LoggerFactory.getLogger(TableCheck.class).warn("{}", new MissingKey(table).getMessage());
+                CheckWarnings.log(LoggerFactory.getLogger(TableCheck.class), "{}", new MissingKey(table).getMessage());
             }
             return true;
         });

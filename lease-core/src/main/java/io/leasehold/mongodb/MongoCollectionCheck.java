@@ -16,6 +16,7 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.Updates;
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -136,7 +137,8 @@ final class MongoCollectionCheck {
                 throw e;
             }
             if (!warned.getAndSet(true)) {
-                LOG.warn(
+                CheckWarnings.log(
+                        LOG,
                         "The MongoDB user lacks the permission 'listCollections', so the options of {} are not checked."
                                 + " It must be an ordinary collection, not capped and without a default collation",
                         collection.getNamespace());

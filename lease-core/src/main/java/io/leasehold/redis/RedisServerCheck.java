@@ -1,5 +1,6 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.CheckWarnings;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.api.StatefulRedisConnection;
@@ -103,7 +104,7 @@ final class RedisServerCheck {
 
     private void warn(String text) {
         if (warned.add(text)) {
-            LOG.warn("{} {}", location, text);
+            CheckWarnings.log(LOG, "{} {}", location, text);
         }
     }
 }

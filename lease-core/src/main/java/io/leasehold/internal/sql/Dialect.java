@@ -1,5 +1,6 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.CheckWarnings;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -330,7 +331,8 @@ public abstract class Dialect {
         try {
             String value = session.value(query);
             if (lossy.contains(value)) {
-                LOG.warn(
+                CheckWarnings.log(
+                        LOG,
                         "The database can lose the last acknowledged commits in a crash, including those of a lease or"
                                 + " its state, because {} is {}. Set it to {}",
                         setting,

@@ -1,5 +1,6 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.Workers;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -48,9 +49,11 @@ final class H2Dialect extends Dialect {
     @Override
     public void logWarnings(SqlSession session) throws SQLException {
         if (String.valueOf(session.connection().getMetaData().getURL()).startsWith("jdbc:h2:mem:")) {
-            LOG.warn("The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
-                    + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
-                    + " reach (spring.datasource.url)");
+            CheckWarnings.log(
+                    LOG,
+                    "The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
+                            + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
+                            + " reach (spring.datasource.url)");
         } else {
             LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
                     + " A new leader that needs those rows has to wait");

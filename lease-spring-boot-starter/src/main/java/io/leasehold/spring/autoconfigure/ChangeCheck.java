@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.ChangeAdvice;
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.json.LeaseContents;
 import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
@@ -98,7 +99,7 @@ record ChangeCheck(
             throw new LeaseConfigurationException(problem, action);
         } else if (epoch == 0 || isBehindLeader) {
             // An older state can be right, because a restored database takes its checkpoints back with it.
-            LOG.warn("{} {}", problem, action);
+            CheckWarnings.log(LOG, "{} {}", problem, action);
         }
     }
 
@@ -124,7 +125,8 @@ record ChangeCheck(
     }
 
     private static void warnOfConflict(String name, Former former) {
-        LOG.warn(
+        CheckWarnings.log(
+                LOG,
                 "{} If they do different work, ignore this warning. Otherwise stop all instances with this configuration"
                         + " now. {} to keep that lease.{}",
                 conflict(name, former),
@@ -133,7 +135,8 @@ record ChangeCheck(
     }
 
     private static void warnOfEmptyState(String name, Former former) {
-        LOG.warn(
+        CheckWarnings.log(
+                LOG,
                 "Lease {} is new, and no checkpoints are copied from {}. If you are moving the state, import it now. To"
                         + " go back instead, stop all instances first, because a rolling update would have two leaders. {} to keep"
                         + " that lease. Any work done under the new lease is then repeated. See"

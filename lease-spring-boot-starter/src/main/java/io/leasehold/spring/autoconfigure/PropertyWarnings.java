@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import io.leasehold.internal.CheckWarnings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +98,8 @@ final class PropertyWarnings {
                 .filter(mistake ->
                         Pattern.compile(mistake.regex()).matcher(value).find())
                 .findFirst()
-                .ifPresent(mistake -> LOG.warn(
+                .ifPresent(mistake -> CheckWarnings.log(
+                        LOG,
                         "{} is '{}', which {}. Instances with the intended value don't share this lease or its state."
                                 + " Correct the value, unless a lease in use already has it. To move such a lease,"
                                 + " follow lease-core/docs/recovery.md.",

@@ -70,6 +70,11 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
             SocketTimeouts.warnings(context.getBeanFactory()).forEach(warning -> print(Result.WARN, warning));
             beans(ConfiguredStores.class).forEach(this::checkChanges);
         }
+        if (beans(LeaseProperties.class).anyMatch(properties -> properties.store() == LeaseProperties.Store.NONE)) {
+            print(
+                    Result.WARN,
+                    "lease.store is none, so every instance leads without an election. Run only one instance");
+        }
         CheckWarnings.take().forEach(warning -> print(Result.WARN, warning));
         exit.accept(status);
     }

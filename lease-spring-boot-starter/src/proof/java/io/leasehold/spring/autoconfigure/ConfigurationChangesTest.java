@@ -100,6 +100,7 @@ class ConfigurationChangesTest {
 
         await().until(() -> checkpoints(moved).contains("17"));
         assertThat(log).contains("exists twice");
+        assertCheckWarns("leases.orders=", "The lease 'orders' exists twice", log);
     }
 
     @ParameterizedTest
@@ -192,6 +193,31 @@ class ConfigurationChangesTest {
 
         assertThat(exitCodes).containsExactly(1);
         assertThat(log).contains("fail  configuration: ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, leases.reports=, both instances can work at once",
+        "false, leases.reports=, no checkpoints are copied",
+        "false, state.store=jdbc, lacks the checkpoints"
+    })
+    void theCheckCommandWarnsWhereTheStartWould(boolean oldLeads, String change, String text, CapturedOutput log)
+            throws Exception {
+        var old = lead("file", "");
+        if (!oldLeads) {
+            old.close();
+        }
+
+        assertCheckWarns(change, text, log);
+    }
+
+    private void assertCheckWarns(String properties, String text, CapturedOutput log) throws Exception {
+        CheckOutput.forgetEarlierWarnings();
+        instances.start("file", properties + " check=true");
+
+        assertThat(log.getAll().lines())
+                .filteredOn(line -> line.startsWith("warn  ") && line.contains(text))
+                .hasSize(1);
     }
 
     /** Spring caches the contexts of earlier tests, and before Spring Boot 4 they keep their leases. */

@@ -217,7 +217,8 @@ class LeaseMongoAutoConfigurationTest {
     @Test
     void theCheckPassesWithoutWriting() {
         assertThat(CheckOutput.of(springData))
-                .contains("pass  lease at mongodb:" + database, "pass  state at mongodb:" + database, "exit 0");
+                .contains("pass  lease at mongodb:" + database, "pass  state at mongodb:" + database, "exit 0")
+                .doesNotContain("warn  ");
         try (MongoClient client = server.newClient()) {
             assertThat(client.getDatabase(database).listCollectionNames()).isEmpty();
         }

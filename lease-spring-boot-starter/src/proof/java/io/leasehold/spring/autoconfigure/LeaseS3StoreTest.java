@@ -49,6 +49,7 @@ class LeaseS3StoreTest {
     }
 
     private List<String> check(ApplicationContextRunner runner) {
+        CheckOutput.forgetEarlierWarnings();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream printer = new PrintStream(out, true, StandardCharsets.UTF_8);
         IntConsumer exit = status -> {

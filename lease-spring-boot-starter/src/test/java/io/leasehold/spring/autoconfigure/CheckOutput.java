@@ -3,6 +3,7 @@ package io.leasehold.spring.autoconfigure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.internal.CheckWarnings;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.function.IntConsumer;
@@ -16,6 +17,7 @@ public final class CheckOutput {
 
     /** Returns the output, followed by "exit" and the exit code. */
     public static String of(ApplicationContextRunner runner) {
+        forgetEarlierWarnings();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream printer = new PrintStream(out, true, UTF_8);
         IntConsumer exit = status -> {
@@ -27,5 +29,10 @@ public final class CheckOutput {
                         .registerBean(StoreCheck.class, () -> new StoreCheck(context, printer, exit)))
                 .run(context -> assertThat(context).hasFailed());
         return out.toString(UTF_8);
+    }
+
+    /** A real check has a process of its own. */
+    static void forgetEarlierWarnings() {
+        CheckWarnings.take();
     }
 }

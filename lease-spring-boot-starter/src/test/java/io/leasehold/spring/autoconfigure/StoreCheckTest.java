@@ -51,6 +51,7 @@ class StoreCheckTest {
     }
 
     private List<String> check(ApplicationContextRunner runner) {
+        CheckOutput.forgetEarlierWarnings();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream printer = new PrintStream(out, true, StandardCharsets.UTF_8);
         IntConsumer exit = status -> {
@@ -91,9 +92,37 @@ class StoreCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lease.check=yes", "lease.store=none", "lease.state.store=none", "lease.spread=true"})
+    @ValueSource(strings = {"lease.check=yes", "lease.state.store=none", "lease.spread=true"})
     void storesThatCanBeUsedPass(String property) {
-        assertThat(check(runner(property))).isNotEmpty().allMatch(line -> line.startsWith("pass  "));
+        assertThat(check(runner(property)))
+                // The temporary directory may be in memory or in a container.
+                .filteredOn(line -> !line.startsWith("warn  " + directory))
+                .isNotEmpty()
+                .allMatch(line -> line.startsWith("pass  "));
+        assertThat(exits).containsExactly(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.name=orders", "lease.leases.feed.partitions=4"})
+    void anInstanceWithoutAnElectionGetsAWarning(String property) {
+        assertThat(check(runner("lease.store=none", property)))
+                .anyMatch(line -> line.startsWith("pass  "))
+                .containsOnlyOnce(
+                        "warn  lease.store is none, so every instance leads without an election. Run only one instance");
+        assertThat(exits).containsExactly(0);
+    }
+
+    @Test
+    void aStateInMemoryGetsAWarning() {
+        assertThat(check(runner("lease.store=none", "lease.file.path=")))
+                .anyMatch(line -> line.matches("warn  Lease orders: .* lost with this process"));
+        assertThat(exits).containsExactly(0);
+    }
+
+    @Test
+    void aNameThatOtherInstancesMayNotShareGetsAWarning() {
+        assertThat(check(runner("lease.name=orders # eu")))
+                .anyMatch(line -> line.matches("warn  lease.name is .* don't share this lease.*"));
         assertThat(exits).containsExactly(0);
     }
 

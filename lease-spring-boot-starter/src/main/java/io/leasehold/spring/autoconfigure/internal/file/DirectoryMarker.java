@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.file;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.json.Json;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
@@ -62,7 +63,8 @@ record DirectoryMarker(String kind, String lease) {
                             + " in a directory outside that one. If you no longer need the existing " + kind
                             + ", stop all instances that use it, and delete its files. Its work then begins without checkpoints.");
         }
-        LOG.warn(
+        CheckWarnings.log(
+                LOG,
                 "The {} '{}' exists twice. This instance uses {}, and shares nothing with instances that use {}. Keep"
                         + " the one with the current checkpoints, and stop all instances before you change a path. If you keep"
                         + " this one, and no instance uses the other any more, delete {}",

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure.internal.file;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.FileStores;
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.spring.internal.runtime.TestDetection;
@@ -72,14 +73,13 @@ public final class FileStoreFactory implements StoreFactory {
                     ? ". Its checkpoints aren't stored. Unless this is a test, mount the volume, and remove spring-test from"
                             + " the class path, so that a missing volume fails the start"
                     : "";
-            LOG.atLevel(inTest ? Level.INFO : Level.WARN)
-                    .log(
-                            "Lease {}: {}, so its state is kept in memory and lost with this process{}",
-                            settings.name(),
-                            paths.isStateSet()
-                                    ? paths.state() + ", from " + paths.stateProperty() + ", is missing"
-                                    : "it has no state store",
-                            remedy);
+            String cause = paths.isStateSet()
+                    ? paths.state() + ", from " + paths.stateProperty() + ", is missing"
+                    : "it has no state store";
+            String warning = "Lease " + settings.name() + ": " + cause
+                    + ", so its state is kept in memory and lost with this process" + remedy;
+            CheckWarnings.add(warning);
+            LOG.atLevel(inTest ? Level.INFO : Level.WARN).log("{}", warning);
         }
         return furtherStateStore(settings);
     }

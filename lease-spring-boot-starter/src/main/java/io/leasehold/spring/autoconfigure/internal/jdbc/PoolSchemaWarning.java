@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure.internal.jdbc;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.spring.internal.transaction.HikariPools;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -41,7 +42,8 @@ public final class PoolSchemaWarning {
             return;
         }
         if (schema != null && !schema.equals("public")) {
-            LOG.warn(
+            CheckWarnings.log(
+                    LOG,
                     "HikariCP doesn't commit the schema '{}', because auto-commit is off. A rollback, as in Leasehold's"
                             + " startup checks, can undo it, so queries can miss their tables, and the lease's tables may"
                             + " be in public. Follow \"A pool's schema\" in lease-core/docs/jdbc.md: changing only the"

@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure.internal.redis;
 
 import io.leasehold.internal.ChangeAdvice;
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.redis.RedisStores;
 import io.leasehold.store.LeaseConfigurationException;
 import io.lettuce.core.AbstractRedisClient;
@@ -77,7 +78,8 @@ final class LeaseRedisAddress {
     private static void requireDefaultAddress(AbstractRedisClient client) {
         DirectFieldAccessor fields = new DirectFieldAccessor(client);
         if (!fields.isReadableProperty(URI_FIELD) || !(fields.getPropertyValue(URI_FIELD) instanceof RedisURI actual)) {
-            LOG.warn(
+            CheckWarnings.log(
+                    LOG,
                     "The lease uses Redis at localhost:6379. The starter can't verify that the LettuceConnectionFactory connects to the same address");
         } else if (!isDefault(actual)) {
             throw new LeaseConfigurationException(
