@@ -61,6 +61,10 @@ final class RedisFailure extends Exception {
         return described;
     }
 
+    boolean refusesLogin() {
+        return refusal == RedisRefusal.NOAUTH || refusal == RedisRefusal.WRONGPASS;
+    }
+
     /** Throws a configuration error if a retry can't fix this failure. */
     void requireSuitable(String what) {
         if (refusal != null && refusal.isMisconfiguration()) {

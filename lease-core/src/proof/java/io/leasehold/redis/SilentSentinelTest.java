@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.faults.FaultProxy;
+import io.leasehold.faults.Ports;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecords;
 import io.leasehold.store.LeaseStore;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three addresses lead to one real sentinel, each through a proxy that can fail. */
+/** Each address leads to a real sentinel, through a proxy that can fail. */
 @Tag("servers")
 class SilentSentinelTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -39,6 +40,9 @@ class SilentSentinelTest {
     @AutoClose
     private final RedisServer sentinel = new RedisServer();
 
+    @AutoClose
+    private final RedisServer wrongSentinel = new RedisServer();
+
     private final List<FaultProxy> proxies = new ArrayList<>();
 
     @BeforeEach
@@ -46,6 +50,22 @@ class SilentSentinelTest {
         master.start();
         sentinel.startSentinel(Files.writeString(
                 directory.resolve("sentinel.conf"), "sentinel monitor main 127.0.0.1 " + master.port() + " 1\n"));
+        wrongSentinel.startSentinel(Files.writeString(directory.resolve("wrong.conf"), ""));
+    }
+
+    /** Returns the port of a server that behaves as the condition says, once it is reached. */
+    private int serverFor(String condition) {
+        switch (condition) {
+            case "ignorant" -> {}
+            case "stale" ->
+                wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + Ports.reserve(), "1");
+            case "denying" -> wrongSentinel.command("ACL", "SETUSER", "default", "-sentinel");
+            case "locked" -> wrongSentinel.command("ACL", "SETUSER", "default", "resetpass", ">secret");
+            default -> {
+                return sentinel.port();
+            }
+        }
+        return wrongSentinel.port();
     }
 
     @AfterEach
@@ -58,7 +78,7 @@ class SilentSentinelTest {
     private RedisStores stores(String sentinels, Duration timeout) throws IOException {
         RedisURI.Builder uri = RedisURI.builder().withSentinelMasterId("main");
         for (String condition : sentinels.split(" ", -1)) {
-            FaultProxy proxy = new FaultProxy(sentinel.port());
+            FaultProxy proxy = new FaultProxy(serverFor(condition));
             proxies.add(proxy);
             uri.withSentinel("127.0.0.1", proxy.port());
             if (condition.equals("silent")) {
@@ -71,7 +91,22 @@ class SilentSentinelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"silent up up", "up silent up", "up up silent", "silent down up", "down silent up"})
+    @ValueSource(
+            strings = {
+                "silent up up",
+                "up silent up",
+                "up up silent",
+                "silent down up",
+                "down silent up",
+                "ignorant up up",
+                "stale up up",
+                "denying up up",
+                "locked up up",
+                "stale silent up",
+                "silent ignorant up",
+                "down stale up",
+                "stale up"
+            })
     void theFirstCallSucceeds(String sentinels) throws Exception {
         try (RedisStores stores = stores(sentinels, TIMEOUT)) {
             LeaseStore lease = stores.lease("orders");
@@ -99,24 +134,36 @@ class SilentSentinelTest {
     }
 
     @Test
-    void anOutageOfTheMasterDoesNotLeadToTheSilentSentinel() throws Exception {
-        try (RedisStores stores = stores("up silent up", Duration.ofHours(1))) {
+    void anOutageOfTheMasterIsNamedAndDoesNotChangeTheOrder() throws Exception {
+        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
             LeaseStore lease = stores.lease("orders");
             master.close();
-            for (int call = 0; call < 4; call++) {
-                assertThatThrownBy(lease::read).isInstanceOf(LeaseStoreException.class);
-            }
+            assertThatThrownBy(lease::read)
+                    .isInstanceOf(LeaseStoreException.class)
+                    .hasMessageContaining(":" + master.port())
+                    .hasMessageNotContaining("there is no connection");
             master.start();
+            long before = proxies.get(1).roundTrips();
 
             assertThat(lease.read().epoch()).isZero();
-            assertThat(proxies.get(1).roundTrips()).isZero();
+            assertThat(proxies.get(1).roundTrips()).isEqualTo(before);
         }
     }
 
     @Test
-    void aMissingPasswordIsStillAConfigurationError() throws Exception {
+    void aCallFailsAtOnceIfNoSentinelNamesAWorkingMaster() throws Exception {
+        try (RedisStores stores = stores("up ignorant down", Duration.ofHours(1))) {
+            master.close();
+
+            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"up silent up", "silent up up", "stale up silent"})
+    void aMissingPasswordIsStillAConfigurationError(String sentinels) throws Exception {
         master.command("CONFIG", "SET", "requirepass", "secret");
-        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
+        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
             assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class);
         }
     }
