@@ -8,6 +8,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.runtime.TestDetection;
+import io.leasehold.spring.support.ContainersMustStop;
 import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -39,10 +41,14 @@ class OrderMessagesTest {
 
     private final MockPubSub pubSub = new MockPubSub();
 
+    @RegisterExtension
+    final ContainersMustStop mustStop = new ContainersMustStop();
+
     @Test
     void onlyTheLeaderSubscribes(CapturedOutput output) {
         List<Order> saved = new CopyOnWriteArrayList<>();
         Applications.with()
+                .withInitializer(mustStop)
                 .withPropertyValues("lease.renew-interval=100ms")
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
                 .withBean(OrderStore.class, () -> saved::add)
@@ -145,12 +151,13 @@ class OrderMessagesTest {
     }
 
     /** The README's first example, in another directory. */
-    private static ApplicationContextRunner withFileLease(Path directory) {
+    private ApplicationContextRunner withFileLease(Path directory) {
         return Applications.configured(
                         Applications.with(
                                 "micrometer.metrics.autoconfigure.MetricsAutoConfiguration",
                                 "micrometer.metrics.autoconfigure.export.prometheus"),
                         Manual.readme().code("yaml", "file:").replace("/mnt/shared/orders", directory.toString()))
+                .withInitializer(mustStop)
                 .withBean(OrderStore.class, () -> order -> {})
                 .withUserConfiguration(OrderMessages.class);
     }
@@ -166,6 +173,7 @@ class OrderMessagesTest {
         ApplicationContextRunner instance = Applications.configured(
                         Applications.withDatabase(Manual.readme().code("sql", "orders")),
                         Manual.readme().code("yaml", "store: jdbc"))
+                .withInitializer(mustStop)
                 .withUserConfiguration(Table.class, OrderMessages.class, PatientFencingCheck.class);
 
         instance.withBean(PubSubTemplate.class, () -> pubSub.template).run(leader -> {
@@ -193,6 +201,7 @@ class OrderMessagesTest {
     void aContainerNamesItsLeaseAndTakesTheRawMessage(@TempDir Path directory) {
         List<String> booked = new CopyOnWriteArrayList<>();
         Applications.with()
+                .withInitializer(mustStop)
                 .withPropertyValues(
                         "lease.file.path=" + directory,
                         "lease.leases.payments=",
