@@ -95,6 +95,7 @@
             <include>**/*Test.java</include>
           </includes>
           <failIfNoTests>true</failIfNoTests>
+          <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <environmentVariables>
             <NO_GCE_CHECK>true</NO_GCE_CHECK>
