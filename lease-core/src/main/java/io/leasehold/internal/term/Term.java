@@ -164,8 +164,8 @@ public final class Term implements StateOwner {
         }
     }
 
-    /** Moves the deadline of an uncontested term past a pause. To be called before the deadline applies again. */
-    public void skipPause() {
+    /** Moves the deadline of an uncontested term past a freeze of the process. To be called before the deadline applies again. */
+    public void skipFreeze() {
         TermStatus current = status();
         if (isUncontested(current) && clock.elapsedNsSince(current.confirmed) > renewIntervalNs()) {
             confirm(clock.now());
@@ -175,7 +175,7 @@ public final class Term implements StateOwner {
     /** Asks the work to stop, while the lease stays valid. Returns false if the term was already draining or over. */
     @Override
     public boolean drain(SurrenderReason reason) {
-        skipPause();
+        skipFreeze();
         return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
     }
 

@@ -160,7 +160,7 @@ public final class TestLease {
      * term ends by the deadline. A standby remains a standby.
      */
     public void freeze() {
-        application.get().lease().current().map(Terms::of).ifPresent(Term::skipPause);
+        application.get().lease().current().map(Terms::of).ifPresent(Term::skipFreeze);
         store.setFrozen(true);
     }
 

@@ -138,7 +138,7 @@ class RabbitStopTest {
     @ParameterizedTest
     @EnumSource(names = {"SIMPLE", "DIRECT"})
     @Tag("full")
-    void aListenerThatHangsAfterALostTermLosesItsMessages(SetUp setUp) {
+    void theMessagesOfAListenerThatHangsAfterALostTermReturnToTheQueue(SetUp setUp) {
         publish(20);
         awaitWork(start(setUp.container.get(), "spring.lifecycle.timeout-per-shutdown-phase=1h"));
 
@@ -149,7 +149,7 @@ class RabbitStopTest {
 
     @Test
     @Tag("full")
-    void aListenerThatHangsInAStepDownLosesItsMessagesAtTheLimit() {
+    void theMessagesOfAListenerThatHangsInAStepDownReturnToTheQueueAtTheLimit() {
         publish(20);
         Replica replica = start(
                 simple(),
