@@ -7,6 +7,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Transactional;
 
 @Component
 class DailyReport {
@@ -18,6 +19,7 @@ class DailyReport {
 
     @LeaderOnly(catchUp = "6h")
     @Scheduled(cron = "0 0 22 * * *", zone = "UTC")
+    @Transactional
     void send() {
         Instant time = ScheduledTime.current().orElseGet(Instant::now);
         sender.send(LocalDate.ofInstant(time, ZoneOffset.UTC));
