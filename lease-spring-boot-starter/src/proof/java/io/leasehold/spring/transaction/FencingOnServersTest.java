@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.TestClock;
+import io.leasehold.spring.manual.Manual;
 import io.leasehold.state.StateFenceException;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -36,6 +37,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -83,6 +85,28 @@ class FencingOnServersTest {
     void aSuccessorDoesNotWaitForTheKeysOfAFrozenJtaTransaction(Database server) throws Exception {
         String url = server.create();
         lead(withJta(runner(() -> Jta.xaPool(url), url)), leader -> assertTakeoverFromFrozenLeader(leader, url));
+    }
+
+    @Test
+    void aThawedLeaderGetsTheMessagesThatTheManualQuotes() throws Exception {
+        lead(runner(Database.POSTGRESQL.create()), leader -> {
+            Throwable failure = assertThatThrownBy(() -> leader.inTransaction(() -> {
+                        leader.insert(1);
+                        leader.takeOver();
+                        leader.insert(2);
+                    }))
+                    .actual();
+            List<String> quoted =
+                    List.of("terminating connection due to administrator command", "JDBC rollback failed");
+
+            assertThat(failure)
+                    .isInstanceOfSatisfying(
+                            TransactionSystemException.class,
+                            rollback -> assertThat(rollback + " " + rollback.getApplicationException())
+                                    .contains(quoted));
+            assertThat(Manual.page("troubleshooting.md").text()).contains(quoted);
+            assertThat(leader.orders()).isEmpty();
+        });
     }
 
     /** Snapshot isolation is the default of MariaDB 11.6.2 and later. */
