@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.json.Json.UnreadableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +47,8 @@ final class InvalidTermLog {
                     directory.file(epoch),
                     EFFECT);
         } else {
-            LOG.warn(
+            CheckWarnings.log(
+                    LOG,
                     "{} is invalid ({}). {}. Stop every instance that still uses the original, or two instances will"
                             + " lead. If there is no copy, the hosts see different inode numbers, as with SMB's noserverino",
                     directory.file(epoch),

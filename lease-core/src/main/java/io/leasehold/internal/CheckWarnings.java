@@ -3,6 +3,7 @@ package io.leasehold.internal;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.helpers.MessageFormatter;
 
@@ -16,7 +17,7 @@ public final class CheckWarnings {
     private CheckWarnings() {}
 
     /** Logs a warning, and keeps it for the check. The format is that of SLF4J. */
-    public static void log(Logger log, String format, Object... arguments) {
+    public static void log(Logger log, String format, @Nullable Object... arguments) {
         add(MessageFormatter.arrayFormat(format, arguments).getMessage());
         log.warn(format, arguments);
     }

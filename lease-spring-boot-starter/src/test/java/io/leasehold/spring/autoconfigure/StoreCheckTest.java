@@ -27,6 +27,8 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -109,6 +111,17 @@ class StoreCheckTest {
                 .anyMatch(line -> line.startsWith("pass  "))
                 .containsOnlyOnce(
                         "warn  lease.store is none, so every instance leads without an election. Run only one instance");
+        assertThat(exits).containsExactly(0);
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "A copy is recognized by its inode number")
+    void aCopiedLeaseGetsAWarning() throws IOException {
+        leadOnce(directory.resolve("original"), "orders");
+        FileSystemUtils.copyRecursively(directory.resolve("original"), directory.resolve("copy"));
+
+        assertThat(check(runner("lease.file.path=" + directory.resolve("copy"))))
+                .anyMatch(line -> line.matches("warn  .* or two instances will lead.*"));
         assertThat(exits).containsExactly(0);
     }
 
