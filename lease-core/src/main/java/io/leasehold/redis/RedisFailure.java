@@ -61,7 +61,8 @@ final class RedisFailure extends Exception {
         return described;
     }
 
-    boolean refusesLogin() {
+    static boolean refusesLogin(Throwable failure) {
+        RedisRefusal refusal = describe(failure, Duration.ZERO).refusal;
         return refusal == RedisRefusal.NOAUTH || refusal == RedisRefusal.WRONGPASS;
     }
 

@@ -43,6 +43,9 @@ class SilentSentinelTest {
     @AutoClose
     private final RedisServer wrongSentinel = new RedisServer();
 
+    @AutoClose
+    private final RedisServer formerMaster = new RedisServer();
+
     private final List<FaultProxy> proxies = new ArrayList<>();
 
     @BeforeEach
@@ -59,6 +62,8 @@ class SilentSentinelTest {
             case "ignorant" -> {}
             case "stale" ->
                 wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + Ports.reserve(), "1");
+            case "deposed" ->
+                wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + formerMaster.port(), "1");
             case "denying" -> wrongSentinel.command("ACL", "SETUSER", "default", "-sentinel");
             case "locked" -> wrongSentinel.command("ACL", "SETUSER", "default", "resetpass", ">secret");
             default -> {
@@ -102,10 +107,8 @@ class SilentSentinelTest {
                 "stale up up",
                 "denying up up",
                 "locked up up",
-                "stale silent up",
                 "silent ignorant up",
-                "down stale up",
-                "stale up"
+                "stale up up silent up"
             })
     void theFirstCallSucceeds(String sentinels) throws Exception {
         try (RedisStores stores = stores(sentinels, TIMEOUT)) {
@@ -134,19 +137,18 @@ class SilentSentinelTest {
     }
 
     @Test
-    void anOutageOfTheMasterIsNamedAndDoesNotChangeTheOrder() throws Exception {
-        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
+    void anOutageOfTheMasterDoesNotWaitForTheSilentSentinel() throws Exception {
+        try (RedisStores stores = stores("up silent up", Duration.ofHours(1))) {
             LeaseStore lease = stores.lease("orders");
             master.close();
-            assertThatThrownBy(lease::read)
-                    .isInstanceOf(LeaseStoreException.class)
-                    .hasMessageContaining(":" + master.port())
-                    .hasMessageNotContaining("there is no connection");
+            for (int call = 0; call < 4; call++) {
+                assertThatThrownBy(lease::read)
+                        .isInstanceOf(LeaseStoreException.class)
+                        .hasMessageContaining(":" + master.port());
+            }
             master.start();
-            long before = proxies.get(1).roundTrips();
 
             assertThat(lease.read().epoch()).isZero();
-            assertThat(proxies.get(1).roundTrips()).isEqualTo(before);
         }
     }
 
@@ -160,11 +162,48 @@ class SilentSentinelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"up silent up", "silent up up", "stale up silent"})
+    @ValueSource(strings = {"up silent up", "silent up up", "stale up up", "up up silent"})
     void aMissingPasswordIsStillAConfigurationError(String sentinels) throws Exception {
         master.command("CONFIG", "SET", "requirepass", "secret");
         try (RedisStores stores = stores(sentinels, TIMEOUT)) {
             assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"silent locked locked", "locked locked silent"})
+    void aSilentSentinelDoesNotHideThatTheOthersRefuseTheLogin(String sentinels) throws Exception {
+        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
+            assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class);
+        }
+    }
+
+    /** Another instance could lead on the real master as soon as that is back. */
+    @ParameterizedTest
+    @ValueSource(strings = {"up deposed up", "up deposed down", "up deposed", "up deposed deposed up"})
+    void withoutAMajorityAnOutageDoesNotLeadToAnotherMaster(String sentinels) throws Exception {
+        formerMaster.start();
+        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
+            master.close();
+
+            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
+        }
+    }
+
+    @Test
+    void aRefusalByTheMasterOfOneSentinelDoesNotEndTheOtherAttempts() throws Exception {
+        formerMaster.start("--requirepass", "secret");
+        try (RedisStores stores = stores("silent deposed up", TIMEOUT)) {
+            assertThat(stores.lease("orders").read().epoch()).isZero();
+        }
+    }
+
+    @Test
+    void aMajorityLeavesNoConnectionToASentinel() throws Exception {
+        try (RedisStores stores = stores("stale up up", TIMEOUT)) {
+            assertThat(stores.lease("orders").read().epoch()).isZero();
+
+            await().until(() -> !sentinel.command("CLIENT", "LIST").contains("resp=3"));
         }
     }
 
