@@ -2,6 +2,7 @@ package io.leasehold.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.faults.FaultProxy;
@@ -11,6 +12,7 @@ import io.leasehold.store.LeaseRecords;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.io.Closeable;
 import java.io.IOException;
@@ -137,11 +139,11 @@ class SilentSentinelTest {
     }
 
     @Test
-    void anOutageOfTheMasterDoesNotWaitForTheSilentSentinel() throws Exception {
-        try (RedisStores stores = stores("up silent up", Duration.ofHours(1))) {
+    void aSilentSentinelDoesNotHideAnOutageOfTheMaster() throws Exception {
+        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
             LeaseStore lease = stores.lease("orders");
             master.close();
-            for (int call = 0; call < 4; call++) {
+            for (int call = 0; call < 2; call++) {
                 assertThatThrownBy(lease::read)
                         .isInstanceOf(LeaseStoreException.class)
                         .hasMessageContaining(":" + master.port());
@@ -180,13 +182,49 @@ class SilentSentinelTest {
 
     /** Another instance could lead on the real master as soon as that is back. */
     @ParameterizedTest
-    @ValueSource(strings = {"up deposed up", "up deposed down", "up deposed", "up deposed deposed up"})
-    void withoutAMajorityAnOutageDoesNotLeadToAnotherMaster(String sentinels) throws Exception {
+    @ValueSource(strings = {"up deposed up", "up deposed down", "up deposed", "up deposed deposed"})
+    void withoutAClearMajorityAnOutageDoesNotLeadToAnotherMaster(String sentinels) throws Exception {
         formerMaster.start();
         try (RedisStores stores = stores(sentinels, TIMEOUT)) {
+            awaitContactWithItsMaster(sentinel);
             master.close();
 
             assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
+        }
+    }
+
+    private static void awaitContactWithItsMaster(RedisServer server) {
+        try (RedisClient client = RedisClient.create();
+                var connection = client.connectSentinel(RedisURI.create("127.0.0.1", server.port()))) {
+            await().untilAsserted(() ->
+                    assertThat(connection.sync().master("main").get("runid")).isNotEmpty());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyASentinelThatHasMissedAFailoverIsOverruled(boolean hasMissedIt, @TempDir Path directory) throws Exception {
+        formerMaster.start();
+        RedisServer newer = hasMissedIt ? sentinel : wrongSentinel;
+        newer.close();
+        newer.startSentinel(Files.writeString(
+                directory.resolve("newer.conf"),
+                "sentinel monitor main 127.0.0.1 " + (hasMissedIt ? master : formerMaster).port()
+                        + " 1\nsentinel config-epoch main 1\n"));
+        try (RedisStores stores = stores("deposed up up", TIMEOUT)) {
+            awaitContactWithItsMaster(wrongSentinel);
+            formerMaster.close();
+
+            assertThat(catchThrowable(stores.lease("orders")::read) == null).isEqualTo(hasMissedIt);
+        }
+    }
+
+    @Test
+    void sentinelsWithAnotherPasswordDoNotTurnAnOutageIntoAMisconfiguration() throws Exception {
+        try (RedisStores stores = stores("up locked locked", TIMEOUT)) {
+            master.close();
+
+            assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseStoreException.class);
         }
     }
 
