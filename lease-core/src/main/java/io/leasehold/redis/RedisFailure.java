@@ -61,9 +61,13 @@ final class RedisFailure extends Exception {
         return described;
     }
 
-    static boolean refusesLogin(Throwable failure) {
-        RedisRefusal refusal = describe(failure, Duration.ZERO).refusal;
+    boolean refusesLogin() {
         return refusal == RedisRefusal.NOAUTH || refusal == RedisRefusal.WRONGPASS;
+    }
+
+    /** Whether a sentinel has answered that it doesn't know the master. Lettuce has no type for this. */
+    boolean isOfUnknownMaster() {
+        return found.contains("Cannot provide redisAddress using sentinel");
     }
 
     /** Throws a configuration error if a retry can't fix this failure. */

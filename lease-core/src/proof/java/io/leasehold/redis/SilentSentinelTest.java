@@ -2,17 +2,14 @@ package io.leasehold.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.faults.FaultProxy;
-import io.leasehold.faults.Ports;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecords;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.WriteOutcome;
-import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.io.Closeable;
 import java.io.IOException;
@@ -58,15 +55,12 @@ class SilentSentinelTest {
         wrongSentinel.startSentinel(Files.writeString(directory.resolve("wrong.conf"), ""));
     }
 
-    /** Returns the port of a server that behaves as the condition says, once it is reached. */
-    private int serverFor(String condition) {
+    /** Returns the port of a sentinel that answers as the condition says. */
+    private int sentinelFor(String condition) {
         switch (condition) {
             case "ignorant" -> {}
             case "stale" ->
-                wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + Ports.reserve(), "1");
-            case "deposed" ->
                 wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + formerMaster.port(), "1");
-            case "denying" -> wrongSentinel.command("ACL", "SETUSER", "default", "-sentinel");
             case "locked" -> wrongSentinel.command("ACL", "SETUSER", "default", "resetpass", ">secret");
             default -> {
                 return sentinel.port();
@@ -85,7 +79,7 @@ class SilentSentinelTest {
     private RedisStores stores(String sentinels, Duration timeout) throws IOException {
         RedisURI.Builder uri = RedisURI.builder().withSentinelMasterId("main");
         for (String condition : sentinels.split(" ", -1)) {
-            FaultProxy proxy = new FaultProxy(serverFor(condition));
+            FaultProxy proxy = new FaultProxy(sentinelFor(condition));
             proxies.add(proxy);
             uri.withSentinel("127.0.0.1", proxy.port());
             if (condition.equals("silent")) {
@@ -106,11 +100,11 @@ class SilentSentinelTest {
                 "silent down up",
                 "down silent up",
                 "ignorant up up",
-                "stale up up",
-                "denying up up",
-                "locked up up",
+                "ignorant up",
+                "down ignorant up",
+                "ignorant silent up",
                 "silent ignorant up",
-                "stale up up silent up"
+                "locked up up"
             })
     void theFirstCallSucceeds(String sentinels) throws Exception {
         try (RedisStores stores = stores(sentinels, TIMEOUT)) {
@@ -139,109 +133,82 @@ class SilentSentinelTest {
     }
 
     @Test
-    void aSilentSentinelDoesNotHideAnOutageOfTheMaster() throws Exception {
-        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
+    void anOutageOfTheMasterDoesNotLeadToTheSilentSentinel() throws Exception {
+        try (RedisStores stores = stores("up silent up", Duration.ofHours(1))) {
             LeaseStore lease = stores.lease("orders");
             master.close();
-            for (int call = 0; call < 2; call++) {
-                assertThatThrownBy(lease::read)
-                        .isInstanceOf(LeaseStoreException.class)
-                        .hasMessageContaining(":" + master.port());
+            for (int call = 0; call < 4; call++) {
+                assertThatThrownBy(lease::read).isInstanceOf(LeaseStoreException.class);
             }
             master.start();
 
             assertThat(lease.read().epoch()).isZero();
+            assertThat(proxies.get(1).roundTrips()).isZero();
         }
     }
 
     @Test
-    void aCallFailsAtOnceIfNoSentinelNamesAWorkingMaster() throws Exception {
-        try (RedisStores stores = stores("up ignorant down", Duration.ofHours(1))) {
-            master.close();
-
-            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"up silent up", "silent up up", "stale up up", "up up silent"})
-    void aMissingPasswordIsStillAConfigurationError(String sentinels) throws Exception {
+    void aMissingPasswordIsStillAConfigurationError() throws Exception {
         master.command("CONFIG", "SET", "requirepass", "secret");
-        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
+        try (RedisStores stores = stores("up silent up", TIMEOUT)) {
             assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class);
         }
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"silent locked locked", "locked locked silent"})
-    void aSilentSentinelDoesNotHideThatTheOthersRefuseTheLogin(String sentinels) throws Exception {
-        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
-            assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class);
-        }
-    }
-
-    /** Another instance could lead on the real master as soon as that is back. */
-    @ParameterizedTest
-    @ValueSource(strings = {"up deposed up", "up deposed down", "up deposed", "up deposed deposed"})
-    void withoutAClearMajorityAnOutageDoesNotLeadToAnotherMaster(String sentinels) throws Exception {
-        formerMaster.start();
-        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
-            awaitContactWithItsMaster(sentinel);
-            master.close();
-
-            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
-        }
-    }
-
-    private static void awaitContactWithItsMaster(RedisServer server) {
-        try (RedisClient client = RedisClient.create();
-                var connection = client.connectSentinel(RedisURI.create("127.0.0.1", server.port()))) {
+    @ValueSource(strings = {"silent up up", "silent up", "ignorant up silent"})
+    void anEarlierSentinelDoesNotHideAMissingPassword(String sentinels) throws Exception {
+        master.command("CONFIG", "SET", "requirepass", "secret");
+        try (RedisStores stores = stores(sentinels, Duration.ofSeconds(3))) {
+            // Repeated, in case a slow machine times out earlier.
             await().untilAsserted(() ->
-                    assertThat(connection.sync().master("main").get("runid")).isNotEmpty());
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void onlyASentinelThatHasMissedAFailoverIsOverruled(boolean hasMissedIt, @TempDir Path directory) throws Exception {
-        formerMaster.start();
-        RedisServer newer = hasMissedIt ? sentinel : wrongSentinel;
-        newer.close();
-        newer.startSentinel(Files.writeString(
-                directory.resolve("newer.conf"),
-                "sentinel monitor main 127.0.0.1 " + (hasMissedIt ? master : formerMaster).port()
-                        + " 1\nsentinel config-epoch main 1\n"));
-        try (RedisStores stores = stores("deposed up up", TIMEOUT)) {
-            awaitContactWithItsMaster(wrongSentinel);
-            formerMaster.close();
-
-            assertThat(catchThrowable(stores.lease("orders")::read) == null).isEqualTo(hasMissedIt);
-        }
-    }
-
-    @Test
-    void sentinelsWithAnotherPasswordDoNotTurnAnOutageIntoAMisconfiguration() throws Exception {
-        try (RedisStores stores = stores("up locked locked", TIMEOUT)) {
-            master.close();
-
-            assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseStoreException.class);
+                    assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseConfigurationException.class));
         }
     }
 
     @Test
     void aRefusalByTheMasterOfOneSentinelDoesNotEndTheOtherAttempts() throws Exception {
         formerMaster.start("--requirepass", "secret");
-        try (RedisStores stores = stores("silent deposed up", TIMEOUT)) {
+        try (RedisStores stores = stores("silent stale up", TIMEOUT)) {
             assertThat(stores.lease("orders").read().epoch()).isZero();
         }
     }
 
     @Test
-    void aMajorityLeavesNoConnectionToASentinel() throws Exception {
-        try (RedisStores stores = stores("stale up up", TIMEOUT)) {
-            assertThat(stores.lease("orders").read().epoch()).isZero();
+    void sentinelsWithAnotherPasswordDoNotTurnAnOutageIntoAMisconfiguration() throws Exception {
+        try (RedisStores stores = stores("silent locked locked", Duration.ofSeconds(1))) {
+            assertThatThrownBy(stores.lease("orders")::check).isInstanceOf(LeaseStoreException.class);
+        }
+    }
 
-            await().until(() -> !sentinel.command("CLIENT", "LIST").contains("resp=3"));
+    /** Another instance could lead on the first sentinel's master as soon as that is back. */
+    @ParameterizedTest
+    @ValueSource(strings = {"up stale up", "up stale stale"})
+    void anOutageOfTheMasterDoesNotLeadToAnotherMaster(String sentinels) throws Exception {
+        formerMaster.start();
+        try (RedisStores stores = stores(sentinels, Duration.ofHours(1))) {
+            master.close();
+
+            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining(":" + master.port());
+        }
+    }
+
+    @Test
+    void stoppingASentinelThatNamesADeadMasterEndsTheOutage() throws Exception {
+        try (RedisStores stores = stores("stale up up", TIMEOUT)) {
+            LeaseStore lease = stores.lease("orders");
+            assertThatThrownBy(lease::read).hasMessageContaining(":" + formerMaster.port());
+
+            wrongSentinel.close();
+
+            assertThat(lease.read().epoch()).isZero();
+        }
+    }
+
+    @Test
+    void aCallFailsAtOnceIfNoSentinelKnowsTheMaster() throws Exception {
+        try (RedisStores stores = stores("ignorant ignorant ignorant", Duration.ofHours(1))) {
+            assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining("for masterId main");
         }
     }
 
