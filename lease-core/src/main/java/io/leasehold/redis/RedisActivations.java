@@ -16,7 +16,11 @@ final class RedisActivations implements RedisConnectionStateListener {
     private final Map<Object, CompletableFuture<Void>> activations = new WeakHashMap<>();
 
     <C> ConnectionFuture<C> whenActive(ConnectionFuture<C> connecting) {
-        return connecting.thenCompose(connection -> activation(connection).thenApply(unused -> connection));
+        return connecting.thenCompose(this::whenAccepting);
+    }
+
+    <C> CompletableFuture<C> whenAccepting(C connection) {
+        return activation(connection).thenApply(unused -> connection);
     }
 
     @Override

@@ -88,13 +88,15 @@ public final class RedisStores implements AutoCloseable {
         this.notices = new RedisNotices(
                 clients,
                 client -> connector.connect(
-                        address -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, address))),
+                        address -> activations.whenActive(client.connectPubSubAsync(StringCodec.UTF8, address)),
+                        new SentinelPoll(client, activations)),
                 options.timeout());
         // Drops both connections together, because the one that only listens can't detect a lost server.
         this.link = new RedisLink<>(
                 clients,
                 client -> connector.connect(
-                        address -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, address))),
+                        address -> activations.whenActive(client.connectAsync(ByteArrayCodec.INSTANCE, address)),
+                        new SentinelPoll(client, activations)),
                 options.timeout(),
                 notices::drop);
         this.serverCheck = new RedisServerCheck(link, location());

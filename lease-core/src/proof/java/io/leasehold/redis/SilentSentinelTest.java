@@ -45,6 +45,9 @@ class SilentSentinelTest {
     @AutoClose
     private final RedisServer formerMaster = new RedisServer();
 
+    @AutoClose
+    private final RedisServer ignorantSentinel = new RedisServer();
+
     private final List<FaultProxy> proxies = new ArrayList<>();
 
     @BeforeEach
@@ -53,12 +56,15 @@ class SilentSentinelTest {
         sentinel.startSentinel(Files.writeString(
                 directory.resolve("sentinel.conf"), "sentinel monitor main 127.0.0.1 " + master.port() + " 1\n"));
         wrongSentinel.startSentinel(Files.writeString(directory.resolve("wrong.conf"), ""));
+        ignorantSentinel.startSentinel(Files.writeString(directory.resolve("ignorant.conf"), ""));
     }
 
     /** Returns the port of a sentinel that answers as the condition says. */
     private int sentinelFor(String condition) {
         switch (condition) {
-            case "ignorant" -> {}
+            case "ignorant" -> {
+                return ignorantSentinel.port();
+            }
             case "stale" ->
                 wrongSentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", "" + formerMaster.port(), "1");
             case "locked" -> wrongSentinel.command("ACL", "SETUSER", "default", "resetpass", ">secret");
@@ -100,9 +106,7 @@ class SilentSentinelTest {
                 "silent down up",
                 "down silent up",
                 "ignorant up up",
-                "ignorant up",
-                "down ignorant up",
-                "ignorant silent up",
+                "ignorant ignorant up up up",
                 "silent ignorant up",
                 "locked up up"
             })
@@ -156,7 +160,7 @@ class SilentSentinelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"silent up up", "silent up", "ignorant up silent"})
+    @ValueSource(strings = {"silent up up", "silent up", "ignorant up up"})
     void anEarlierSentinelDoesNotHideAMissingPassword(String sentinels) throws Exception {
         master.command("CONFIG", "SET", "requirepass", "secret");
         try (RedisStores stores = stores(sentinels, Duration.ofSeconds(3))) {
@@ -205,9 +209,19 @@ class SilentSentinelTest {
         }
     }
 
-    @Test
-    void aCallFailsAtOnceIfNoSentinelKnowsTheMaster() throws Exception {
-        try (RedisStores stores = stores("ignorant ignorant ignorant", Duration.ofHours(1))) {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ignorant stale up",
+                "ignorant stale stale stale up",
+                "ignorant stale stale down",
+                "ignorant stale silent",
+                "ignorant stale ignorant",
+                "ignorant ignorant ignorant"
+            })
+    void aSentinelThatDoesNotKnowTheMasterIsSkippedOnlyIfTheOthersAgree(String sentinels) throws Exception {
+        formerMaster.start();
+        try (RedisStores stores = stores(sentinels, TIMEOUT)) {
             assertThatThrownBy(stores.lease("orders")::read).hasMessageContaining("for masterId main");
         }
     }
