@@ -28,7 +28,9 @@ public enum Release {
     /** The first whose term files have witnesses. It writes format 2. */
     WITNESSES("e514ea3"),
     /** The first that warns of an SMB share. It writes format 2. */
-    SMB_WARNING("f5cc67f");
+    SMB_WARNING("f5cc67f"),
+    /** The first whose term files have anchors. It writes format 2. */
+    ANCHORS("dad51db");
 
     private final String commit;
 
