@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Reads a source that can resume from a position, such as an event feed or a change stream. Every bean of this type runs on the
- * leader only, on a thread of its own. With a partitioned lease, it runs once for each partition.
+ * Reads a source that resumes from a position, such as an event feed, or one that redelivers unacknowledged events, such as an MQTT
+ * broker. Every bean of this type runs on the leader only, on a thread of its own. With a partitioned lease, it runs once for each
+ * partition.
  *
  * <pre>{@code
  * @Bean
@@ -23,8 +24,8 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>Guaranteed: no event is skipped unless the application sets it aside, and the lease is released only after the running event. If the state is in the database of
- * the application's transaction manager, an event's work in that database commits exactly once. Not guaranteed: that other work
- * is done only once, or that code outside {@link Reading#handle} stops with the term.
+ * the application's transaction manager, the work of an event with a position commits exactly once in that database. Not
+ * guaranteed: that other work is done only once, or that code outside {@link Reading#handle} stops with the term.
  *
  * <p>The position is the entry {@code stream.<bean name>} of the state. With several leases, name the stream's lease with
  * {@code @LeaderOnly} or {@code @Qualifier} on the bean.
@@ -81,6 +82,24 @@ public interface LeaderStream {
          * @throws IllegalStateException if this thread is already in a transaction or an event
          */
         void handle(String position, Runnable work);
+
+        /**
+         * Handles an event of a source that has no position. The work runs as in {@link #handle(String, Runnable)}, and
+         * the position stays unchanged.
+         *
+         * <p>Acknowledge the event to its source only if this method returns normally. After an exception, the source
+         * has to deliver it again. An event is handled twice if the reading ends before its acknowledgement is sent.
+         *
+         * <p>The default implementation is for test doubles. It uses no transactions.
+         *
+         * @param work the event's work
+         * @throws CancellationException if this reading has ended; the work hasn't run
+         * @throws IllegalStateException if this thread is already in a transaction or an event
+         */
+        default void handle(Runnable work) {
+            keepAlive();
+            work.run();
+        }
 
         /**
          * Handles one event or a batch, and lets the application set aside an event that fails. The events run in one

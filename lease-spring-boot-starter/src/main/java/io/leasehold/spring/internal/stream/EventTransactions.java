@@ -6,6 +6,7 @@ import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -16,10 +17,13 @@ import org.springframework.transaction.support.TransactionTemplate;
 interface EventTransactions {
     EventTransactions NONE = (work, state, key, position) -> {
         work.run();
-        state.commit(key, position);
+        if (position != null) {
+            state.commit(key, position);
+        }
     };
 
-    void execute(Runnable work, LeaderState state, String key, String position);
+    /** @param position null to leave the position unchanged */
+    void execute(Runnable work, LeaderState state, String key, @Nullable String position);
 
     static EventTransactions of(String stream, ListableBeanFactory beans) {
         return ThreadTransaction.IS_AVAILABLE ? Managed.find(stream, beans) : NONE;
@@ -49,7 +53,7 @@ interface EventTransactions {
         }
 
         @Override
-        public void execute(Runnable work, LeaderState state, String key, String position) {
+        public void execute(Runnable work, LeaderState state, String key, @Nullable String position) {
             Boolean joined = template.execute(transaction -> {
                 EarlyRollback.detectIn(transaction);
                 work.run();
@@ -58,10 +62,11 @@ interface EventTransactions {
                     throw new IllegalStateException("The work has marked its transaction as rollback-only");
                 }
                 // A commit that can't join the transaction would be written at once, before the work.
-                return ThreadTransaction.isWriting()
+                return position != null
+                        && ThreadTransaction.isWriting()
                         && ((TransactionalState) state).commitWithTransaction(key, position);
             });
-            if (!Boolean.TRUE.equals(joined)) {
+            if (position != null && !Boolean.TRUE.equals(joined)) {
                 state.commit(key, position);
             }
         }

@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.stream;
 import io.leasehold.internal.InFlight;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,7 @@ final class StreamReading implements LeaderStream.Reading {
     private volatile boolean answered;
     private volatile boolean moved;
     private volatile boolean workBegun;
-    private volatile String eventPosition = "";
+    private volatile @Nullable String eventPosition;
     private volatile @Nullable Ending ending;
 
     /** @param onEnd called once, and must not block */
@@ -118,7 +119,16 @@ final class StreamReading implements LeaderStream.Reading {
 
     @Override
     public void handle(String position, Runnable work) {
-        runEvent(() -> observe(() -> commit(position, work)));
+        runEvent(() -> observe(() -> commit(Objects.requireNonNull(position, "The event has no position"), work)));
+    }
+
+    @Override
+    public void handle(Runnable work) {
+        runEvent(() -> observe(() -> commit(null, () -> {
+            work.run();
+            // No commit of a position fails this event if it has lost a call to the end of its term.
+            LeaderContext.current().requireComplete();
+        })));
     }
 
     @Override
@@ -136,19 +146,18 @@ final class StreamReading implements LeaderStream.Reading {
         bean.setup.observer().observe(bean.lease.name(), bean.name, event);
     }
 
-    /** Runs one transaction of the current event or batch. */
-    void commit(String position, Runnable work) {
-        Objects.requireNonNull(position, "The event has no position");
+    /** Runs one transaction of the current event or batch. Without a position, the stored one stays unchanged. */
+    void commit(@Nullable String position, Runnable work) {
         requireOpen();
         eventPosition = position;
-        boolean moves = !position().equals(Optional.of(position));
+        boolean moves = position == null || !position().equals(Optional.of(position));
         Runnable marked = () -> {
             workBegun = true;
             work.run();
         };
         owner.admit().accept(() -> bean.transactions.execute(marked, owner.state(), key, position));
         // A write that follows the transaction throws no exception.
-        if (!position().equals(Optional.of(position))) {
+        if (position != null && !position().equals(Optional.of(position))) {
             throw new IllegalStateException("The position of the event wasn't committed");
         }
         bean.handled.increment();
@@ -290,12 +299,15 @@ final class StreamReading implements LeaderStream.Reading {
         return workBegun;
     }
 
-    /** The position that the latest event or batch has committed, or would have. */
-    String eventPosition() {
-        return eventPosition;
+    /** The position that the latest event or batch has committed, or would have. Empty if it has none. */
+    Optional<String> eventPosition() {
+        return Optional.ofNullable(eventPosition);
     }
 
-    /** Whether an event has moved the position. A source may repeat a greeting on each connection, which is no progress. */
+    /**
+     * Whether an event has moved the position, or was handled without one. A source may repeat a greeting with the same position
+     * on each connection, which is no progress.
+     */
     boolean hasMoved() {
         return moved;
     }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Keeps one stream connected for one term or partition. It reconnects with the pauses of its {@link FailureStreak}. Thread-safe.
  *
  * <p>A reading has failed if it throws, if an event fails, or if it ends before the source has sent anything. Earlier failures
- * are forgotten once an event moves the position, or once a source that answers has stayed connected for a ttl.
+ * are forgotten once an event moves the position or is handled without one, or once a source that answers has stayed connected for a ttl.
  */
 final class StreamRunner {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
@@ -189,7 +189,10 @@ final class StreamRunner {
                 committed
                         .map(at -> ". The committed position is " + Positions.quote(at))
                         .orElse(""),
-                ofEvent ? ". The failed event or batch has the position " + Positions.quote(ended.eventPosition()) : "",
+                ended.eventPosition()
+                        .filter(at -> ofEvent)
+                        .map(at -> ". The failed event or batch has the position " + Positions.quote(at))
+                        .orElse(""),
                 cause);
         return streak.hasFinishedARound() ? failure : null;
     }

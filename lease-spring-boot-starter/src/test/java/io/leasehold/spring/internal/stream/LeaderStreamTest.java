@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
@@ -183,6 +184,51 @@ class LeaderStreamTest {
             assertThat(orders()).containsExactly(1);
             assertThat(store.snapshot()).isEqualTo(Map.of("stream.orders", "1"));
         });
+    }
+
+    @Test
+    void anEventWithoutAPositionIsFenced() {
+        Source source = new Source();
+        application(source).run(context -> {
+            StateStore store = context.getBean(StateStore.class);
+            Reading reading = source.reading(0);
+            reading.handle(insert(context, 1));
+
+            assertThatThrownBy(() -> reading.handle(() -> {
+                        insert(context, 2).run();
+                        store.open(2, "successor", "jdbc:lease/feed");
+                    }))
+                    .hasStackTraceContaining("TransactionManager");
+
+            assertThat(orders()).containsExactly(1);
+            assertThat(store.snapshot()).isEmpty();
+        });
+    }
+
+    static class Service {
+        @LeaderOnly
+        public void store() {}
+    }
+
+    @Test
+    void anEventWithoutAPositionFailsIfItsTermEndsAndItsCallIsSkipped(@TempDir Path directory) {
+        Source source = new Source();
+        new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withBean(TestClock.class, TestClock::running)
+                .withBean(Service.class)
+                .withBean("orders", LeaderStream.class, () -> source)
+                .withPropertyValues("lease.name=feed", "lease.file.path=" + directory, "lease.ttl=1h")
+                .run(context -> {
+                    Reading reading = source.reading(0);
+
+                    assertThatThrownBy(() -> reading.handle(() -> {
+                                context.getBean(TestClock.class).advance(Duration.ofHours(2));
+                                CompletableFuture.runAsync(context.getBean(Service.class)::store)
+                                        .join();
+                            }))
+                            .isInstanceOf(NotHolderException.class);
+                });
     }
 
     @Test

@@ -203,6 +203,50 @@ class StreamRunnerTest {
     }
 
     @Test
+    void anEventWithoutAPositionWritesNothing() throws Exception {
+        Running stream = start(blocking);
+        Reading reading = connection().reading;
+        AtomicInteger ran = new AtomicInteger();
+
+        reading.handle(ran::incrementAndGet);
+        assertThat(reading.position()).isEmpty();
+        reading.keepAlive("7");
+        reading.handle(ran::incrementAndGet);
+
+        assertThat(reading.position()).contains("7");
+        assertThat(state.commits).hasValue(1);
+        assertThat(ran).hasValue(2);
+        assertThat(stream.status().handled()).isEqualTo(2);
+    }
+
+    @Test
+    void anEventWithoutAPositionEndsItsReadingIfItFailsAndTheBackOffIfItSucceeds(CapturedOutput log) throws Exception {
+        Running stream = start(blocking);
+        for (int seconds : List.of(1, 2)) {
+            Reading reading = connection().reading;
+            stream.awaitEnd(() -> assertThatThrownBy(() -> reading.handle(StreamRunnerTest::fail))
+                    .isInstanceOf(ArithmeticException.class));
+            assertThatThrownBy(() -> reading.handle(() -> {})).isInstanceOf(CancellationException.class);
+            stream.expectPause(Duration.ofSeconds(seconds));
+        }
+        assertThat(log).contains("an event failed with").doesNotContain("has the position");
+
+        Connection connection = connection();
+        connection.reading.handle(() -> {});
+        stream.failEvent(connection);
+
+        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+    }
+
+    @Test
+    void aNullPositionIsNotTakenForAnEventWithoutOne() throws Exception {
+        start(blocking);
+        Reading reading = connection().reading;
+
+        assertThatThrownBy(() -> reading.handle(null, StreamRunnerTest::fail)).hasMessage("The event has no position");
+    }
+
+    @Test
     void aNewPositionEndsTheBackOff() throws Exception {
         Running stream = start(blocking);
         stream.failEvent(connection());
