@@ -100,6 +100,10 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "com.google.cloud.pubsub.v1.Subscriber",
                 type -> type.withField("streamingSubscriberConnections"));
+        reflection.registerTypeIfPresent(
+                loader,
+                "org.springframework.integration.endpoint.AbstractPollingEndpoint",
+                type -> type.withField("taskExecutor"));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

@@ -42,6 +42,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
     private volatile List<AbstractEndpoint> endpoints = List.of();
     private volatile boolean followed;
     private volatile boolean stopping;
+    private volatile boolean awaitsPolls;
     private volatile boolean stoppedConsumers;
 
     /** The lifecycle only identifies the container. */
@@ -81,6 +82,11 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
                 .allMatch(endpoint -> InboundEndpoint.isInbound(endpoint)
                         ? !(InboundEndpoint.channelOf(endpoint) instanceof ReactiveStreamsSubscribableChannel)
                         : endpoint instanceof EventDrivenConsumer);
+    }
+
+    @Override
+    public final boolean awaitsPolls() {
+        return awaitsPolls;
     }
 
     final boolean isFollowed() {
@@ -170,12 +176,18 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
 
     @Override
     protected void stop(Runnable whenStopped) {
+        List<PollerEndpoint> pollers = sources().stream()
+                .filter(PollerEndpoint.class::isInstance)
+                .map(PollerEndpoint.class::cast)
+                .toList();
+        awaitsPolls = !pollers.isEmpty();
         stopping = true;
         try {
-            stopSources();
+            stopSources(pollers);
             Acknowledgements.awaitSent(name(), this::awaitQuiet, this::isFlushing, this::finishedPrefetched);
             stopConsumers();
         } finally {
+            awaitsPolls = false;
             stopping = false;
         }
         whenStopped.run();
@@ -187,7 +199,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         return reversed;
     }
 
-    private void stopSources() {
+    private void stopSources(List<PollerEndpoint> pollers) {
         Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
         try {
             // Stops all sources before waiting, because a running source could keep the group busy forever.
@@ -195,11 +207,18 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
                 if (endpoint instanceof SourcePollingChannelAdapter poller) {
                     // Pauses the poller, because a stop would interrupt its current message.
                     paused.put(poller, poller.getMaxMessagesPerPoll());
-                    poller.setMaxMessagesPerPoll(0);
+                    if (sources.get(poller) instanceof PollerEndpoint counted) {
+                        counted.beginStop();
+                    } else {
+                        poller.setMaxMessagesPerPoll(0);
+                    }
                 } else if (InboundEndpoint.isInbound(endpoint)) {
                     stop(endpoint);
                 }
             }
+            // Asks every poller, because each one ends its own poll when its time is up.
+            waitWhile(() -> pollers.stream().map(PollerEndpoint::delaysStop).reduce(false, Boolean::logicalOr));
+            awaitsPolls = false;
             awaitQuiet();
             paused.keySet().forEach(this::stop);
         } finally {

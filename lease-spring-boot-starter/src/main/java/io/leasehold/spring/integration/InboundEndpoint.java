@@ -1,6 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,7 +22,7 @@ import org.springframework.messaging.MessageChannel;
 
 /** An inbound adapter or gateway. A subclass knows how to return a message to its broker. */
 class InboundEndpoint {
-    private static final String INTEGRATION = "org.springframework.integration.";
+    static final String INTEGRATION = "org.springframework.integration.";
     private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
 
     /** The binder that has created an endpoint, and what the endpoint reads. */
@@ -43,9 +44,14 @@ class InboundEndpoint {
             return new PubSubEndpoint(endpoint, group, context);
         }
         if (endpoint instanceof SourcePollingChannelAdapter poller) {
-            Object source = withoutProxies(poller.getMessageSource());
+            Object source = sourceOf(poller);
             if (hasClass(source, PUB_SUB + "PubSubMessageSource")) {
                 return new PubSubPoller(poller, source, context);
+            }
+            // A broker redelivers a refused message, and a reactive poller has no guard.
+            if (!isFrom(source, "amqp", "kafka")
+                    && !(channelOf(poller) instanceof ReactiveStreamsSubscribableChannel)) {
+                return new PollerEndpoint(poller, group, LeaseRuntime.of(context));
             }
         }
         if (isFrom(endpoint, "amqp")) {
@@ -67,8 +73,12 @@ class InboundEndpoint {
                 : isFrom(endpoint, "event", "ip", "jmx", "syslog", "websocket");
     }
 
-    private static boolean isFrom(AbstractEndpoint endpoint, String... modules) {
-        return Stream.of(modules).anyMatch(module -> hasClass(endpoint, INTEGRATION + module + "."));
+    static boolean isFrom(Object bean, String... modules) {
+        return Stream.of(modules).anyMatch(module -> hasClass(bean, INTEGRATION + module + "."));
+    }
+
+    static Object sourceOf(SourcePollingChannelAdapter poller) {
+        return withoutProxies(poller.getMessageSource());
     }
 
     private static Object withoutProxies(Object bean) {
@@ -77,8 +87,12 @@ class InboundEndpoint {
     }
 
     private static boolean hasClass(Object bean, String prefix) {
+        return classNames(bean).anyMatch(name -> name.startsWith(prefix));
+    }
+
+    static Stream<String> classNames(Object bean) {
         return Stream.<Class<?>>iterate(bean.getClass(), Objects::nonNull, Class::getSuperclass)
-                .anyMatch(type -> type.getName().startsWith(prefix));
+                .map(Class::getName);
     }
 
     /** The channel that an inbound endpoint sends to, without the guard. Null for other endpoints. */
@@ -178,9 +192,15 @@ class InboundEndpoint {
     /** Returns a startup warning about a risk that the guard can't remove, or null. */
     @Nullable
     String warning(boolean isBinding) {
-        return isBinding
-                ? "Its binder gets an exception for a refused message. Check that the binder redelivers the message"
-                : null;
+        if (isBinding) {
+            return "Its binder gets an exception for a refused message. Check that the binder redelivers the message";
+        }
+        // A poll without a limit empties the source's queue.
+        RiskySource risk = RiskySource.of(
+                endpoint instanceof SourcePollingChannelAdapter poller && poller.getMaxMessagesPerPoll() >= 0
+                        ? sourceOf(poller)
+                        : endpoint);
+        return risk == null ? null : risk.warning();
     }
 
     /** Called before the first start if a binder has created the endpoint. */

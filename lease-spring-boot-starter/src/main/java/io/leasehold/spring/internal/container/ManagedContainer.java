@@ -54,6 +54,10 @@ final class ManagedContainer {
         return container.outsideSources();
     }
 
+    boolean awaitsPolls() {
+        return container.awaitsPolls();
+    }
+
     void holdBack() {
         container.holdBack();
     }

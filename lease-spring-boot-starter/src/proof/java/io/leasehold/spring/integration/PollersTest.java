@@ -1,0 +1,385 @@
+package io.leasehold.spring.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
+
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.support.Hold;
+import io.leasehold.spring.support.SteppedLeader;
+import io.leasehold.spring.support.SteppedLeader.Stop;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.integration.amqp.inbound.AmqpMessageSource;
+import org.springframework.integration.core.MessageSource;
+import org.springframework.integration.dsl.PollerSpec;
+import org.springframework.integration.dsl.Pollers;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.file.filters.FileSystemPersistentAcceptOnceFileListFilter;
+import org.springframework.integration.file.inbound.FileReadingMessageSource;
+import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
+import org.springframework.integration.jdbc.metadata.JdbcMetadataStore;
+import org.springframework.integration.support.AbstractIntegrationMessageBuilder;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+import org.springframework.messaging.support.GenericMessage;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** What a stop waits for in a running poll, and the healthy pollers that it must not wait for. */
+@NullMarked
+@ExtendWith(OutputCaptureExtension.class)
+class PollersTest {
+    private static final String CUT_OFF = "Listener orders has cut off a running poll";
+    private static final Duration UNDER_A_SECOND = Duration.ofMillis(750);
+    private static final Duration UNDER_THE_DRAIN_TIMEOUT = SteppedLeader.DRAIN_TIMEOUT.minusMinutes(1);
+
+    private final List<Object> handled = new CopyOnWriteArrayList<>();
+    private final AtomicInteger taken = new AtomicInteger();
+
+    @AutoClose
+    private final Hold hold = new Hold(1);
+
+    @AutoClose("shutdown")
+    private final EmbeddedDatabase database = new EmbeddedDatabaseBuilder()
+            .generateUniqueName(true)
+            .setType(EmbeddedDatabaseType.H2)
+            .addScript("org/springframework/integration/jdbc/schema-h2.sql")
+            .build();
+
+    private final JdbcTemplate jdbc = new JdbcTemplate(database);
+
+    private static PollerSpec unlimited() {
+        return Pollers.fixedDelay(5).maxMessagesPerPoll(-1);
+    }
+
+    /** Marks five of ten rows in each receive. */
+    private JdbcPollingChannelAdapter table(Runnable inQuery) {
+        jdbc.execute("create table inbox as select cast(x as int) id, false taken from system_range(1, 10)");
+        var source =
+                new JdbcPollingChannelAdapter(database, "select id from inbox where not taken order by id limit 5");
+        source.setUpdateSql("update inbox set taken = true where id in (:id)");
+        source.setRowMapper((row, number) -> {
+            inQuery.run();
+            return Map.of("id", row.getInt(1));
+        });
+        return source;
+    }
+
+    private int markedRows() {
+        return jdbc.queryForList("select id from inbox where taken").size();
+    }
+
+    private void addRows(Object rows) {
+        handled.addAll((List<?>) rows);
+    }
+
+    private MessageSource<Integer> backlog(Runnable afterTaking) {
+        return () -> {
+            int item = taken.incrementAndGet();
+            afterTaking.run();
+            return new GenericMessage<>(item);
+        };
+    }
+
+    private FileReadingMessageSource directory(Path path) throws IOException {
+        for (int number = 0; number < 60; number++) {
+            Files.createFile(path.resolve("order-" + number));
+        }
+        var seen = new JdbcMetadataStore(database);
+        seen.afterPropertiesSet();
+        var source = new FileReadingMessageSource();
+        source.setDirectory(path.toFile());
+        source.setFilter(new FileSystemPersistentAcceptOnceFileListFilter(seen, ""));
+        return source;
+    }
+
+    private void handleAfterHold(Object item) {
+        hold.pass();
+        handled.add(item);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theRowsOfASlowQueryAreHandledAndNoFurtherOnesAreMarked(Stop stop, CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(table(hold::pass), unlimited(), this::addRows)) {
+            hold.awaitBlocked();
+            leader.begin(stop);
+            leader.assertWaitsFor(UNDER_THE_DRAIN_TIMEOUT);
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(5).hasSize(markedRows());
+            assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aSlowCommitIsAwaitedEvenAfterAMessageThatOutlastsTheDrainTimeout(Stop stop) {
+        Hold commit = new Hold(1);
+        Consumer<Object> handler = rows -> {
+            hold.pass();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    commit.pass();
+                }
+            });
+        };
+        PollerSpec poller = unlimited().transactional(new DataSourceTransactionManager(database));
+        try (SteppedLeader leader = Flows.lead(table(() -> {}), poller, handler);
+                commit) {
+            hold.awaitBlocked();
+            leader.begin(stop);
+            leader.assertWaitsFor(SteppedLeader.DRAIN_TIMEOUT.multipliedBy(2));
+            hold.open();
+            commit.awaitBlocked();
+            leader.assertWaitsFor(Duration.ofMinutes(1));
+
+            commit.open();
+
+            leader.awaitStopped();
+            assertThat(markedRows()).isEqualTo(5);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPollHandlesAllFilesThatASharedFilterHasAccepted(Stop stop, @TempDir Path path, CapturedOutput log)
+            throws IOException {
+        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
+            hold.awaitBlocked();
+            leader.begin(stop);
+            leader.assertWaitsFor(UNDER_THE_DRAIN_TIMEOUT);
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(60).doesNotHaveDuplicates();
+            assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @Test
+    void aPollOfQueuedFilesIsCutOffAtTheDrainTimeoutWithAWarning(@TempDir Path path, CapturedOutput log)
+            throws IOException {
+        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.begin(Stop.STEP_DOWN);
+            leader.clock().advanceUntil(() -> poller.getMaxMessagesPerPoll() == 0);
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(1);
+            assertThat(log).containsOnlyOnce(CUT_OFF);
+            assertThat(poller.getMaxMessagesPerPoll()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aQueryThatHangsIsCutOffWithAWarning(CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(table(hold::pass), unlimited(), this::addRows)) {
+            hold.awaitBlocked();
+            leader.begin(Stop.STEP_DOWN);
+
+            Duration waited = leader.advanceUntilStopped(Duration.ofMinutes(1));
+
+            assertThat(waited).isGreaterThanOrEqualTo(SteppedLeader.DRAIN_TIMEOUT);
+            assertThat(log).containsOnlyOnce(CUT_OFF);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"STEP_DOWN, false", "PAUSE, false", "SHUTDOWN, false", "STEP_DOWN, true", "SHUTDOWN, true"})
+    void theLastItemOfASupplierIsHandledHoweverLongThatTakes(Stop stop, boolean withExecutor) {
+        Hold handler = new Hold(1);
+        ThreadPoolTaskExecutor executor = new ThreadPoolTaskExecutor();
+        PollerSpec poller = withExecutor ? unlimited().taskExecutor(executor) : unlimited();
+        executor.initialize();
+        Consumer<Object> slowHandler = item -> {
+            handler.pass();
+            handled.add(item);
+        };
+        try (SteppedLeader leader = new SteppedLeader(Flows.polling(backlog(hold::pass), poller, slowHandler)
+                        .andThen(context -> context.registerBean(ThreadPoolTaskExecutor.class, () -> executor)));
+                handler) {
+            hold.awaitBlocked();
+            leader.begin(stop);
+            leader.assertWaitsFor(UNDER_A_SECOND);
+            hold.open();
+            handler.awaitBlocked();
+            leader.assertWaitsFor(Duration.ofMinutes(1));
+
+            handler.open();
+
+            leader.awaitStopped();
+            assertThat(handled).containsExactly(1).hasSize(taken.get());
+        }
+    }
+
+    @Test
+    void aPollThatWaitsInAnExecutorUntilAfterAPauseTakesNothing() throws InterruptedException {
+        BlockingQueue<Runnable> queued = new LinkedBlockingQueue<>();
+        try (SteppedLeader leader =
+                Flows.lead(backlog(() -> {}), Pollers.fixedDelay(5).taskExecutor(queued::add), handled::add)) {
+            queued.take().run();
+            Runnable late = queued.take();
+            leader.begin(Stop.PAUSE);
+            leader.awaitStopped();
+
+            late.run();
+
+            assertThat(taken).hasValue(1);
+        }
+    }
+
+    @Test
+    void aPollThatIsDueAfterAFreezeTakesNothing() throws InterruptedException {
+        BlockingQueue<Runnable> queued = new LinkedBlockingQueue<>();
+        try (SteppedLeader leader =
+                Flows.lead(backlog(() -> {}), Pollers.fixedDelay(5).taskExecutor(queued::add), handled::add)) {
+            Runnable due = queued.take();
+            leader.clock().skip(Duration.ofHours(2));
+
+            due.run();
+
+            assertThat(taken).hasValue(0);
+        }
+    }
+
+    @Test
+    void aPollerWorksAgainAfterAPause() {
+        try (SteppedLeader leader = Flows.lead(backlog(() -> {}), Pollers.fixedDelay(5), handled::add)) {
+            leader.begin(Stop.PAUSE);
+            leader.awaitStopped();
+            int before = handled.size();
+
+            leader.bean(LeaderLifecycle.class).resume("orders");
+
+            await().until(() -> handled.size() > before);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aSourceThatBlocksGetsOnlyASecond(Stop stop, CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(backlog(hold::pass), unlimited(), handled::add)) {
+            hold.awaitBlocked();
+            leader.begin(stop);
+
+            // The test times out before these steps add up to the drain timeout.
+            leader.advanceUntilStopped(Duration.ofMillis(50));
+
+            leader.awaitStopped();
+            assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @Test
+    void anEndlessBacklogDoesNotDelayTheRelease() {
+        AtomicInteger finished = new AtomicInteger();
+        try (SteppedLeader leader = Flows.lead(backlog(() -> {}), unlimited(), item -> finished.incrementAndGet())) {
+            await().until(() -> finished.get() > 0);
+
+            leader.begin(Stop.STEP_DOWN);
+
+            leader.awaitStopped();
+            assertThat(finished).hasValue(taken.get());
+        }
+    }
+
+    @Test
+    void anEndlessDirectoryThatIsReadOneFileAtATimeDoesNotDelayTheRelease(@TempDir Path path, CapturedOutput log)
+            throws IOException {
+        Files.createFile(path.resolve("never deleted"));
+        var source = new FileReadingMessageSource(1);
+        source.setDirectory(path.toFile());
+        try (SteppedLeader leader = Flows.lead(source, unlimited(), file -> taken.incrementAndGet())) {
+            await().until(() -> taken.get() > 1);
+
+            leader.begin(Stop.STEP_DOWN);
+
+            leader.awaitStopped();
+            assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @Test
+    void theReceiveOfABrokerIsNotAwaited() {
+        var source = new AmqpMessageSource(mock(ConnectionFactory.class), "orders") {
+            @Override
+            protected @Nullable AbstractIntegrationMessageBuilder<Object> doReceive() {
+                hold.pass();
+                return null;
+            }
+        };
+        try (SteppedLeader leader = Flows.lead(source, unlimited(), handled::add)) {
+            hold.awaitBlocked();
+
+            leader.begin(Stop.STEP_DOWN);
+
+            leader.awaitStopped();
+            assertThat(leader.bean(SourcePollingChannelAdapter.class).isRunning())
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void inAnOutageOfTheStoreNoQueryIsAwaited(CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(table(hold::pass), unlimited(), this::addRows)) {
+            hold.awaitBlocked();
+
+            leader.loseStore();
+
+            leader.awaitStopped();
+            assertThat(markedRows()).isZero();
+            assertThat(log).contains(CUT_OFF);
+        }
+    }
+
+    @Test
+    void inAnOutageOfTheStoreOnlyTheRunningFileIsHandled(@TempDir Path path, CapturedOutput log) throws IOException {
+        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.loseStore();
+            await().until(() -> poller.getMaxMessagesPerPoll() == 0);
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).singleElement().isInstanceOf(File.class);
+            assertThat(log).contains(CUT_OFF);
+        }
+    }
+}
