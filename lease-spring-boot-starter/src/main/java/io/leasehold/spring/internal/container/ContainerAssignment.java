@@ -204,10 +204,10 @@ final class ContainerAssignment {
         } else if (complete) {
             throw Refusals.listener(
                     "The listener '" + name + "' should follow the lease '" + lease.name() + "', but it is neither a"
-                            + " listener's id nor the name of a lifecycle bean. Listener containers found: "
+                            + " listener's id nor the name of a SmartLifecycle bean. Listener containers found: "
                             + found.keySet() + ".",
-                    "Correct the name in lease.listeners, or give the listener that id. If it is an ordinary method,"
-                            + " annotate it with @LeaderOnly.");
+                    "Correct the name in lease.listeners, or give the listener that id. If it is a plain Lifecycle bean,"
+                            + " implement SmartLifecycle. If it is an ordinary method, annotate it with @LeaderOnly.");
         }
         return container != null;
     }

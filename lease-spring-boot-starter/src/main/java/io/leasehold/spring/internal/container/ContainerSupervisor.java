@@ -339,14 +339,15 @@ final class ContainerSupervisor {
     private void stoppedByApplication() {
         if (setup.onStop == ListenerStopPolicy.STEP_DOWN) {
             LOG.warn(
-                    "Lease {}: listener {} was stopped on the leader; stepping down",
+                    "Lease {}: listener {} was stopped on the leader, or has never run; stepping down",
                     setup.term.name(),
                     container.name());
             setup.lease.stepDown();
         } else {
             LOG.warn(
-                    "Lease {}: listener {} was stopped on the leader, so no instance consumes its messages. Start it"
-                            + " again, or set lease.on-listener-stop=step-down to let another instance take over",
+                    "Lease {}: listener {} was stopped on the leader, or has never run, so no instance consumes its"
+                            + " messages. Start it, or set lease.on-listener-stop=step-down to let another instance take"
+                            + " over. If its start() can't start it yet, throw an exception there, and the leader retries",
                     setup.term.name(),
                     container.name());
         }
