@@ -9,6 +9,8 @@ import io.leasehold.spring.internal.leaderonly.JobBusyException;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.GuardedContainer;
+import io.leasehold.spring.internal.listener.LeaderContainer;
+import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.LeaderContext;
@@ -310,6 +312,11 @@ public class ListenerContainer {
         @Override
         public boolean isGuarded() {
             return container instanceof GuardedContainer known ? known.guardsAllWork() : container.entered;
+        }
+
+        @Override
+        public boolean lacksGuard() {
+            return !(container instanceof ListenerOwner || container instanceof LeaderContainer) && !isGuarded();
         }
 
         @Override

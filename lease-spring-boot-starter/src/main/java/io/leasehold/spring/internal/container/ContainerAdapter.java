@@ -40,6 +40,9 @@ public interface ContainerAdapter {
     /** Whether its messages are known to pass the gate. Otherwise only the end of its stop shows that they have finished. */
     boolean isGuarded();
 
+    /** Whether its messages may bypass the gate, so that their calls come from unknown threads. Doesn't block. */
+    boolean lacksGuard();
+
     /** See {@link RetryingContainer}. Null for other containers. */
     @Nullable
     String handlerFailure();

@@ -124,6 +124,11 @@ final class ContainerAssignment {
                 .collect(Collectors.toSet());
     }
 
+    /** The names that follow a lease as plain lifecycle beans, which have no guard. */
+    Stream<String> lifecycleBeans() {
+        return assigned.keySet().stream().filter(name -> !found.containsKey(name));
+    }
+
     private Stream<String> wildcard() {
         return found.values().stream()
                 .filter(ContainerAssignment::matchesWildcard)

@@ -64,7 +64,8 @@ public final class ContainerGroup implements MessageGate.Group {
         this.lease = lease;
         this.startAttempts = startAttempts;
         this.runtime = runtime;
-        this.admission = new Admission(name(), this::handlesMessages, preparation, runtime);
+        this.admission = new Admission(
+                name(), this::handlesMessages, () -> names(ManagedContainer::runsWithoutGuard), preparation, runtime);
         this.progress = new GroupProgress(lease.settings().drainTimeout(), runtime);
     }
 

@@ -68,6 +68,9 @@ final class ContainerRegistry {
         assignment.assignDependents();
         assignment.assignLeaderContainers(leases, complete);
         assignment.apply(complete, onAdded);
+        if (complete) {
+            assignment.lifecycleBeans().forEach(leaderOnly::warnOfSkippableCalls);
+        }
         return assignment.unassigned();
     }
 }

@@ -29,6 +29,9 @@ final class ManagedContainer {
     private CompletableFuture<Void> currentStop = CompletableFuture.completedFuture(null);
     private boolean stopping;
 
+    /** True from a start until the end of the stop. */
+    private volatile boolean started;
+
     /** Null if the container was connected at its last check. One that has counted as a failure lasts until a start succeeds. */
     private volatile @Nullable Outage outage;
 
@@ -153,6 +156,7 @@ final class ManagedContainer {
                 outage = null;
             }
             if (wanted.getAsBoolean() && !container.isRunning()) {
+                started = true;
                 container.start();
             }
             return CompletableFuture.completedFuture(null);
@@ -204,10 +208,17 @@ final class ManagedContainer {
         return container.gate().messages().count() > 0;
     }
 
+    /** Whether it may be handling messages that aren't counted. Doesn't call the container, whose stop may hold a lock. */
+    boolean runsWithoutGuard() {
+        return started && stream().findAny().isEmpty() && container.lacksGuard();
+    }
+
     private CompletableFuture<Void> stopNow() {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
+        boolean running = container.isRunning();
+        started = running;
         // Not every container calls back if it has already stopped.
-        if (!container.isRunning()) {
+        if (!running) {
             stopped.complete(null);
             return stopped;
         }
@@ -215,10 +226,14 @@ final class ManagedContainer {
             currentStop = stopped;
         }
         try {
-            container.stop(() -> stopped.complete(null));
+            container.stop(() -> {
+                started = false;
+                stopped.complete(null);
+            });
         } catch (RuntimeException e) {
             // The next poll of the registry stops it again.
             LOG.warn("Listener {} could not be stopped; retrying", container.name(), e);
+            started = container.isRunning();
             stopped.complete(null);
         }
         return stopped;

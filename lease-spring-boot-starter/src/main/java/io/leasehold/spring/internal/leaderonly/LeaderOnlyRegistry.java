@@ -116,6 +116,28 @@ public final class LeaderOnlyRegistry {
         }
     }
 
+    /** Warns if a lifecycle bean that follows a lease uses a bean whose calls can be skipped. A job has other callers. */
+    public void warnOfSkippableCalls(String client) {
+        Set<String> used = Stream.concat(Stream.of(client), Stream.of(beans.getAliases(client)))
+                .flatMap(name -> Stream.of(beans.getDependenciesForBean(name)))
+                .collect(Collectors.toSet());
+        List<String> skippable = annotatedBeans.stream()
+                .filter(bean -> used.contains(bean.name()))
+                .flatMap(bean -> LeaderOnlyMethod.allOf(bean.type()).stream())
+                .filter(method -> methods.containsKey(method) && !method.isScheduled() && !handlesMessages(method))
+                .map(LeaderOnlyMethod::shortName)
+                .sorted()
+                .toList();
+        if (!skippable.isEmpty()) {
+            LOG.warn(
+                    "Listener {} follows the lease. If it calls the @LeaderOnly methods {}, they are skipped after a freeze"
+                            + " or in an outage of the store, and their messages may be lost. {}",
+                    client,
+                    skippable,
+                    SkippedCalls.SAFE_CLIENTS);
+        }
+    }
+
     CallLimit limitOf(LeaderOnlyMethod method) {
         return scheduled.limitOf(method);
     }

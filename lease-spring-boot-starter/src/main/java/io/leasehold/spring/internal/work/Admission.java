@@ -6,6 +6,7 @@ import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.StopTimeouts;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Work that gets acknowledged never contains a skipped call. Work can pass a call to any thread, so a draining term admits
  * every call that running work may have made. After the term, such a call makes that work {@linkplain LeaderContext#requireComplete() incomplete}.
+ * A container without a guard counts as running work until it has stopped, unless the term is about to expire.
  */
 public final class Admission {
 
@@ -43,6 +46,7 @@ public final class Admission {
 
     private final String leaseName;
     private final BooleanSupplier handlesMessages;
+    private final Supplier<List<String>> unguarded;
     private final InFlight calls = new InFlight();
 
     /** The calls that aren't {@linkplain LeaderContext#isLate() late}. */
@@ -60,11 +64,19 @@ public final class Admission {
     /** The work of the latest term. No term begins while work of an earlier one is running. */
     private volatile @Nullable TermWork work;
 
-    /** @param handlesMessages whether a container of the lease is handling a message */
+    /**
+     * @param handlesMessages whether a container of the lease is handling a message
+     * @param unguarded see {@link #unguardedContainers()}
+     */
     public Admission(
-            String leaseName, BooleanSupplier handlesMessages, TermPreparation preparation, LeaseRuntime runtime) {
+            String leaseName,
+            BooleanSupplier handlesMessages,
+            Supplier<List<String>> unguarded,
+            TermPreparation preparation,
+            LeaseRuntime runtime) {
         this.leaseName = leaseName;
         this.handlesMessages = handlesMessages;
+        this.unguarded = unguarded;
         this.runtime = runtime;
         this.runningCalls = new RunningCalls(leaseName, runtime::nowNs);
         this.preparation = preparation;
@@ -160,7 +172,17 @@ public final class Admission {
     }
 
     private boolean isWorkRunning() {
-        return timelyCalls.get() > 0 || handlesMessages.getAsBoolean();
+        TermWork latest = work;
+        return timelyCalls.get() > 0
+                || handlesMessages.getAsBoolean()
+                || (latest != null
+                        && StopTimeouts.hasTime(latest.term())
+                        && !unguardedContainers().isEmpty());
+    }
+
+    /** The names of the containers that haven't stopped yet, and whose messages aren't counted. Doesn't block. */
+    public List<String> unguardedContainers() {
+        return unguarded.get();
     }
 
     public void endCall() {
