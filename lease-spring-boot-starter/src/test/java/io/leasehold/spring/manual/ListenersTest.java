@@ -1,8 +1,10 @@
 package io.leasehold.spring.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.spring.test.TestLease;
 import io.leasehold.spring.test.TestLeaseConfiguration;
 import java.util.List;
@@ -12,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.core.JmsTemplate;
 
-/** The examples in listeners.md. The broker is Artemis, in this JVM. */
+/** The examples in listeners.md and pollers.md. The broker is Artemis, in this JVM. */
 @Tag("slow")
 class ListenersTest {
     @Test
@@ -43,8 +45,10 @@ class ListenersTest {
 
     @Test
     void theContainerOfAListenerSourceFollowsTheLease() {
+        List<String> processed = new CopyOnWriteArrayList<>();
         Applications.with()
-                .withPropertyValues("lease.listeners=feed", "lease.renew-interval=100ms")
+                .withPropertyValues("lease.listeners=feed", "lease.renew-interval=100ms", "lease.retry-delay=20ms")
+                .withBean(OrderService.class, () -> processed::add)
                 .withUserConfiguration(TestLeaseConfiguration.class, FeedClient.class, FeedConfiguration.class)
                 .run(context -> {
                     TestLease lease = context.getBean(TestLease.class);
@@ -53,9 +57,14 @@ class ListenersTest {
 
                     lease.grant();
                     assertThat(client.isRunning()).isTrue();
+                    client.deliver("first");
+                    client.fail();
+                    await().until(() -> !client.hasFailed() && client.isRunning());
 
                     lease.revoke();
                     assertThat(client.isRunning()).isFalse();
+                    assertThatThrownBy(() -> client.deliver("late")).isInstanceOf(NotHolderException.class);
+                    assertThat(processed).containsExactly("first");
                 });
     }
 }
