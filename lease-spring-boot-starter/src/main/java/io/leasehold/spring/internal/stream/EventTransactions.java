@@ -22,7 +22,7 @@ interface EventTransactions {
         }
     };
 
-    /** @param position null to leave the position unchanged */
+    /** Leaves the stored position unchanged if the given one is null. */
     void execute(Runnable work, LeaderState state, String key, @Nullable String position);
 
     static EventTransactions of(String stream, ListableBeanFactory beans) {

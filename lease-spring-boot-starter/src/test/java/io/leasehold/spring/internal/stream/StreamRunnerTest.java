@@ -239,6 +239,7 @@ class StreamRunnerTest {
     }
 
     @Test
+    @SuppressWarnings("NullAway")
     void aNullPositionIsNotTakenForAnEventWithoutOne() throws Exception {
         start(blocking);
         Reading reading = connection().reading;
