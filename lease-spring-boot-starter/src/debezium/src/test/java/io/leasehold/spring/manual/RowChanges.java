@@ -1,0 +1,7 @@
+package io.leasehold.spring.manual;
+
+import org.apache.kafka.connect.source.SourceRecord;
+
+interface RowChanges {
+    void apply(SourceRecord change);
+}
