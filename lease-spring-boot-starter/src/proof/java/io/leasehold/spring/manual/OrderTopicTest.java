@@ -95,6 +95,20 @@ class OrderTopicTest {
         }
     }
 
+    @Test
+    void aQuietTopicIsReconnectedAndKeepsItsSession() throws Exception {
+        try (var broker = new Mosquitto(directory, 3);
+                var publisher = new Client(broker, "publisher");
+                var run = processes(publisher)) {
+            run.start("--orders.broker=" + broker.uri(0), "--lease.ttl=1h", "--lease.silence-timeout=2s");
+            broker.awaitSubscription();
+            run.await(() -> broker.connections(0) > 1);
+            run.send(10);
+
+            run.assertNothingIsLost();
+        }
+    }
+
     private RecipeProcesses processes(Client publisher) throws SQLException {
         return new RecipeProcesses(Program.class, Database.POSTGRESQL.create(), directory, publisher::publish);
     }
