@@ -2,7 +2,9 @@ package io.leasehold.spring.manual;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.util.StringUtils.countOccurrencesOf;
 
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.manual.RecipeProcesses.Term;
 import io.leasehold.spring.transaction.Database;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 
 /** The recipe for MQTT, in real JVMs with Mosquitto and PostgreSQL. */
@@ -23,6 +26,8 @@ import org.springframework.context.annotation.Bean;
 class OrderTopicTest {
     /** Each process connects to the broker's listener with its own number. */
     private static final int TESTS_LISTENER = 2;
+
+    private static final String READING = "A reading begins in epoch ";
 
     @TempDir
     Path directory;
@@ -41,30 +46,33 @@ class OrderTopicTest {
             run.stepDown(first.process());
             Term second = run.awaitWorkAfter(first.epoch());
 
-            Term third = freezeAndThaw(run, broker, second);
+            Term third = freezeAndThaw(run, second);
 
             run.kill(third.process());
             run.awaitWorkAfter(third.epoch());
 
             run.assertNothingIsLost();
             run.assertOnlyLeadersHaveStored();
+            for (int process = 0; process < 2; process++) {
+                assertThat(broker.connections(process))
+                        .as("Only a new reading connects, so that no standby takes the session back")
+                        .isBetween(1L, (long) countOccurrencesOf(run.log(process), READING));
+            }
         }
     }
 
-    /** Checks that the thawed process closes its client, and connects only if it leads again. */
-    private static Term freezeAndThaw(RecipeProcesses run, Mosquitto broker, Term frozen) throws IOException {
+    /** Checks that the thawed process closes its client, and begins no further reading in its old term. */
+    private static Term freezeAndThaw(RecipeProcesses run, Term frozen) throws IOException {
         int process = frozen.process();
         run.signal("STOP", process);
         Term successor = run.awaitWorkAfter(frozen.epoch());
-        long connections = broker.connections(process);
+        String oldTerm = READING + frozen.epoch() + ".";
+        int readings = countOccurrencesOf(run.log(process), oldTerm);
         run.signal("CONT", process);
         run.await(() -> !run.hasThread(process, "lease-stream-|MQTT (Rec|Snd|Call|Ping)")
                 || run.latestTerm().epoch() > successor.epoch());
         Term latest = run.awaitWorkAfter(frozen.epoch());
-        assertThat(broker.connections(process) == connections
-                        || run.latestTerm().epoch() > successor.epoch())
-                .as("The thawed process has left the session to its successor")
-                .isTrue();
+        assertThat(countOccurrencesOf(run.log(process), oldTerm)).isEqualTo(readings);
         return latest;
     }
 
@@ -152,12 +160,16 @@ class OrderTopicTest {
 
     static class Program {
         public static void main(String[] arguments) throws IOException {
-            RecipeProgram.run(arguments, Program.class, OrderTopic.class);
+            RecipeProgram.run(arguments, Program.class);
         }
 
         @Bean
-        OrderService orders(RecipeProgram program) {
-            return order -> program.store(Long.parseLong(order));
+        LeaderStream orderTopic(@Value("${orders.broker}") String broker, RecipeProgram program) {
+            var recipe = new OrderTopic(broker, order -> program.store(Long.parseLong(order)));
+            return reading -> {
+                System.out.println(READING + reading.epoch() + ".");
+                recipe.read(reading);
+            };
         }
     }
 }
