@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -56,16 +57,16 @@ final class Mosquitto implements AutoCloseable {
     }
 
     long connections(int listener) throws IOException {
-        return count(" on port " + ports.get(listener) + ".");
+        return count("New connection from .* on port " + ports.get(listener));
     }
 
     void awaitSubscription() {
         await().atMost(RecipeProcesses.PATIENCE).until(() -> count("Sending SUBACK") > 0);
     }
 
-    private long count(String text) throws IOException {
+    private long count(String pattern) throws IOException {
         return Files.readAllLines(log).stream()
-                .filter(line -> line.contains(text))
+                .filter(Pattern.compile(pattern).asPredicate())
                 .count();
     }
 
