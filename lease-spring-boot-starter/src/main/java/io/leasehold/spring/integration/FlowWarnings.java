@@ -19,6 +19,7 @@ import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.EventDrivenConsumer;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -52,6 +53,7 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
             group.endpoints().forEach(endpoint -> following.add(endpoint.getBeanName()));
         }
         followed.forEach(group -> checkGroup(group, tracer.graph(), following));
+        followed.forEach(group -> checkPollers(group, following));
         tracer.skippable().forEach(method -> checkCallers(method, tracer, following));
     }
 
@@ -79,6 +81,21 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         group.endpoints().forEach(own -> group.outsideSources().remove(String.valueOf(own.getBeanName())));
         group.outsideSources().remove(group.name());
         warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
+    }
+
+    /** The containers of a lease stop in parallel, and a poller can't return an item that finds no consumer. */
+    private void checkPollers(EndpointGroup group, Set<String> following) {
+        EndpointCatalog.endpointsOf(context).forEach((name, endpoint) -> {
+            if (endpoint instanceof SourcePollingChannelAdapter
+                    && following.contains(name)
+                    && group.outsideSources().contains(name)) {
+                LOG.warn(
+                        "Listener {} follows the lease. It doesn't wait for its poller '{}', so a hand-over can lose that"
+                                + " poller's last items. Give the poller and its consumers the same role",
+                        group.name(),
+                        name);
+            }
+        });
     }
 
     private static boolean changesThread(MessageChannel channel) {

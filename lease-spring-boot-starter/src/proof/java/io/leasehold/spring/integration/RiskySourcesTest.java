@@ -200,9 +200,14 @@ class RiskySourcesTest {
 
     /** Starts no source. */
     private static void standBy(Consumer<GenericApplicationContext> flow) {
+        standBy(flow, "orders");
+    }
+
+    private static void standBy(Consumer<GenericApplicationContext> flow, String listeners) {
         Replica.start(
                         MemoryStores.lease(),
-                        flow.andThen(context -> TestPropertyValues.of("lease.listeners=orders", "lease.candidate=false")
+                        flow.andThen(context -> TestPropertyValues.of(
+                                        "lease.listeners=" + listeners, "lease.candidate=false")
                                 .applyTo(context)))
                 .close();
     }
@@ -300,6 +305,23 @@ class RiskySourcesTest {
         standBy(pollingMail(5, perPoll, message -> {}));
 
         assertThat(log).containsOnlyOnce(WARNING).contains(WARNING + RiskySource.MAIL.warning());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConsumerThatStopsApartFromItsPollerIsReported(boolean sameRole, CapturedOutput log) {
+        standBy(
+                Flows.of(() -> IntegrationFlow.fromSupplier(
+                                () -> "order",
+                                adapter -> adapter.id("orders.poller")
+                                        .poller(Pollers.fixedDelay(5))
+                                        .role(sameRole ? "handlers" : "pollers"))
+                        .handle(message -> {}, consumer -> consumer.role("handlers"))
+                        .get()),
+                "*");
+
+        assertThat(log.getOut().contains("It doesn't wait for its poller 'orders.poller'"))
+                .isEqualTo(!sameRole);
     }
 
     @Test
