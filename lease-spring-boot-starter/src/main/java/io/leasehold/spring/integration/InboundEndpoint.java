@@ -113,7 +113,7 @@ class InboundEndpoint {
     }
 
     /** Sends a message, and counts it meanwhile. */
-    final boolean send(MessageChannel channel, Message<?> message, long timeout) {
+    boolean send(MessageChannel channel, Message<?> message, long timeout) {
         messages.incrementAndGet();
         try {
             return channel.send(message, timeout);

@@ -4,6 +4,8 @@ import io.leasehold.LeaderLease;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -11,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
 
 /**
  * The poller of a source that can't take a message back. A stop waits for its running polls, because the source may have marked an
@@ -25,11 +28,12 @@ final class PollerEndpoint extends InboundEndpoint {
     private final LeaseRuntime runtime;
     private final boolean marksItems;
 
-    private int running;
+    /** The threads of the running polls, each with the time from which its current receive or commit is limited. */
+    private final Map<Thread, Long> polls = new HashMap<>();
+
     private boolean goesOn;
     private boolean cutOff;
     private long stopNs;
-    private volatile long activeNs;
 
     PollerEndpoint(SourcePollingChannelAdapter poller, EndpointGroup group, LeaseRuntime runtime) {
         super(poller);
@@ -64,23 +68,37 @@ final class PollerEndpoint extends InboundEndpoint {
 
     private synchronized boolean begin() {
         boolean begins = !group.isStopping() && poller.isActive();
-        running += begins ? 1 : 0;
+        if (begins) {
+            polls.put(Thread.currentThread(), runtime.nowNs());
+        }
         return begins;
     }
 
     private synchronized void end() {
-        running--;
+        polls.remove(Thread.currentThread());
     }
 
+    /** Restarts the poll's limit while the message still counts, so that a stop sees no gap. */
     @Override
-    void received(Message<?> message) {
-        activeNs = runtime.nowNs();
+    boolean send(MessageChannel channel, Message<?> message, long timeout) {
+        MessageChannel restarting = (sent, limit) -> {
+            try {
+                return channel.send(sent, limit);
+            } finally {
+                restartLimit();
+            }
+        };
+        return super.send(restarting, message, timeout);
+    }
+
+    private synchronized void restartLimit() {
+        polls.replace(Thread.currentThread(), runtime.nowNs());
     }
 
     /** Ends each running poll after its current message, unless the source keeps further items in memory. */
     synchronized void beginStop() {
         stopNs = runtime.nowNs();
-        activeNs = stopNs;
+        polls.replaceAll((thread, sinceNs) -> stopNs);
         cutOff = false;
         goesOn = RiskySource.of(sourceOf(poller)) != null;
         if (!goesOn) {
@@ -90,7 +108,7 @@ final class PollerEndpoint extends InboundEndpoint {
 
     /** Whether the stop has to keep waiting. A receive and a commit each have a limit, and a message has that of the whole stop. */
     synchronized boolean delaysStop() {
-        if (running == 0) {
+        if (polls.isEmpty()) {
             return false;
         }
         LeaderLease lease = group.followedLease();
@@ -102,27 +120,25 @@ final class PollerEndpoint extends InboundEndpoint {
             poller.setMaxMessagesPerPoll(0);
             cutOff = true;
         }
-        if (handlesMessages()) {
-            activeNs = nowNs;
-            return true;
-        }
         Duration limit = marksItems ? StopTimeouts.markingPoll(lease.settings()) : StopTimeouts.RECEIVE;
-        return hasTime && nowNs - activeNs < limit.toNanos();
+        return handlesMessages()
+                || (hasTime && polls.values().stream().anyMatch(sinceNs -> nowNs - sinceNs < limit.toNanos()));
     }
 
     @Override
     void stop(LeaderLease lease) {
         if (isCutOff()) {
             LOG.warn(
-                    "Listener {} has cut off a running poll, so the items that its source has already taken may be lost."
-                            + " Unless the store has failed, fetch fewer items at a time, or raise lease.drain-timeout",
+                    "Listener {} has cut off a running poll. If its source has marked items as taken without a"
+                            + " transaction, they may be lost. If this was a planned stop, fetch fewer items at a time, or"
+                            + " raise lease.drain-timeout",
                     group.name());
         }
         super.stop(lease);
     }
 
     private synchronized boolean isCutOff() {
-        return cutOff || (marksItems && running > 0);
+        return cutOff || (marksItems && !polls.isEmpty());
     }
 
     private record CountingExecutor(PollerEndpoint endpoint, Executor executor) implements Executor {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 
+import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -302,6 +304,29 @@ class PollersTest {
 
             leader.awaitStopped();
             assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @Test
+    void theMessageOfOnePollGivesOtherBlockedPollsNoMoreTime() throws InterruptedException {
+        BlockingQueue<Runnable> queued = new LinkedBlockingQueue<>();
+        Hold blocked = new Hold(1);
+        MessageSource<Integer> source = backlog(() -> (taken.get() == 1 ? blocked : hold).pass());
+        try (SteppedLeader leader = Flows.lead(source, Pollers.fixedDelay(5).taskExecutor(queued::add), handled::add);
+                blocked) {
+            Workers.SHARED.execute(queued.take());
+            blocked.awaitBlocked();
+            CompletableFuture<Void> second = CompletableFuture.runAsync(queued.take(), Workers.SHARED);
+            hold.awaitBlocked();
+            leader.begin(Stop.STEP_DOWN);
+            leader.assertWaitsFor(UNDER_A_SECOND);
+            hold.open();
+            second.join();
+
+            leader.clock().advance(UNDER_A_SECOND);
+
+            leader.awaitStopped();
+            assertThat(handled).containsExactly(2);
         }
     }
 
