@@ -34,6 +34,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.dsl.PollerSpec;
@@ -246,6 +248,40 @@ class PollersTest {
 
             leader.awaitStopped();
             assertThat(handled).containsExactly(1).hasSize(taken.get());
+        }
+    }
+
+    @Test
+    void aShutdownLetsSpringInterruptAMessageThatOutlastsItsWait(CapturedOutput log) {
+        try (SteppedLeader leader =
+                new SteppedLeader(Flows.polling(backlog(() -> {}), unlimited(), this::handleAfterHold)
+                        .andThen(context -> TestPropertyValues.of("spring.lifecycle.timeout-per-shutdown-phase=4s")
+                                .applyTo(context)))) {
+            hold.awaitBlocked();
+
+            leader.begin(Stop.SHUTDOWN);
+
+            leader.awaitStopped();
+            assertThat(handled).isEmpty();
+            assertThat(log).containsOnlyOnce("The shutdown cuts off a running poll");
+        }
+    }
+
+    @Test
+    void aHandlerThatClosesTheContextDoesNotWaitForItsOwnPoll() {
+        CompletableFuture<Boolean> passed = new CompletableFuture<>();
+        try (SteppedLeader leader = new SteppedLeader(context -> {
+            Flows.polling(backlog(hold::pass), unlimited(), item -> context.close())
+                    .accept(context);
+            context.addApplicationListener(event -> {
+                if (event instanceof ContextClosedEvent) {
+                    passed.complete(true);
+                }
+            });
+        })) {
+            hold.open();
+
+            await().until(passed::isDone);
         }
     }
 

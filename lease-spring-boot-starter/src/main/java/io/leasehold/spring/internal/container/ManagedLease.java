@@ -21,7 +21,6 @@ import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.spring.internal.work.TermPreparation;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -67,7 +66,6 @@ public final class ManagedLease {
     private final ApplicationContext context;
     private final LeadershipEvents events;
     private final ShutdownRenewals renewals;
-    private final Duration phaseTimeout;
     private final boolean candidate;
 
     private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
@@ -103,7 +101,6 @@ public final class ManagedLease {
         if (Candidacy.startsPaused(context)) {
             group.admission().pauses().startPaused();
         }
-        this.phaseTimeout = Collections.min(List.of(phaseTimeout, Waits.NO_TIMEOUT));
         this.events = new LeadershipEvents(context);
         this.renewals = new ShutdownRenewals(context, phaseTimeout, () -> ShutdownRenewals.termOf(lease), () -> closed);
     }
@@ -331,12 +328,11 @@ public final class ManagedLease {
         done.complete(null);
     }
 
-    /** Waits until the term is ending, all containers have begun to stop, and their polls have ended, for a limited time. */
+    /** Waits until the term is ending and all containers have begun to stop, for a limited time. */
     void awaitStopping() {
         Waits.pollWhile(
                 () -> isRunning() && (beginsWork() || group.isAnyRunning()),
                 StopTimeouts.containerStop(lease.settings()));
-        Waits.pollWhile(() -> group.containers().stream().anyMatch(ManagedContainer::awaitsPolls), phaseTimeout);
     }
 
     private boolean beginsWork() {
