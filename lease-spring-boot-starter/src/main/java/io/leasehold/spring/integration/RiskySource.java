@@ -10,7 +10,8 @@ enum RiskySource {
             "FileReadingMessageSource",
             "scanner.headFilter.maxNumberOfFiles",
             "It queues files in memory, so a hand-over can strand them, and a later term can deliver files that are gone",
-            "Use new FileReadingMessageSource(1) without an accept-once filter, and a handler that deletes each file"),
+            "Use new FileReadingMessageSource(1) without a filter, but only if the handler removes every entry, even after a"
+                    + " failure, because an entry that stays in the directory blocks the rest"),
     REMOTE_FILES(
             "AbstractInboundFileSynchronizingMessageSource",
             null,

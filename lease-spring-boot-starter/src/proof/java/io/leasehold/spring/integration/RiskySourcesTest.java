@@ -277,6 +277,17 @@ class RiskySourcesTest {
     }
 
     @Test
+    void deletingEachFileLosesNoneWithoutASharedFilter() throws IOException {
+        Path directory = ordersInFiles();
+
+        handOver(Stop.SHUTDOWN, handler -> {
+            var source = new FileReadingMessageSource();
+            source.setDirectory(directory.toFile());
+            return polling(source, handler);
+        });
+    }
+
+    @Test
     void aDirectoryThatQueuesFilesIsReported(CapturedOutput log) {
         var source = new FileReadingMessageSource();
         source.setDirectory(temporary.toFile());
