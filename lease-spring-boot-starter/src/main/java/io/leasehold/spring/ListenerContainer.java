@@ -350,11 +350,6 @@ public class ListenerContainer {
         }
 
         @Override
-        public boolean awaitsPolls() {
-            return container instanceof EndpointContainer endpoints && endpoints.awaitsPolls();
-        }
-
-        @Override
         public void awaitQuiet() {
             container.awaitQuiet();
         }

@@ -42,7 +42,6 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
     private volatile List<AbstractEndpoint> endpoints = List.of();
     private volatile boolean followed;
     private volatile boolean stopping;
-    private volatile boolean awaitsPolls;
     private volatile boolean stoppedConsumers;
 
     /** The lifecycle only identifies the container. */
@@ -82,11 +81,6 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
                 .allMatch(endpoint -> InboundEndpoint.isInbound(endpoint)
                         ? !(InboundEndpoint.channelOf(endpoint) instanceof ReactiveStreamsSubscribableChannel)
                         : endpoint instanceof EventDrivenConsumer);
-    }
-
-    @Override
-    public final boolean awaitsPolls() {
-        return awaitsPolls;
     }
 
     final boolean isFollowed() {
@@ -176,18 +170,12 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
 
     @Override
     protected void stop(Runnable whenStopped) {
-        List<PollerEndpoint> pollers = sources().stream()
-                .filter(PollerEndpoint.class::isInstance)
-                .map(PollerEndpoint.class::cast)
-                .toList();
-        awaitsPolls = !pollers.isEmpty();
         stopping = true;
         try {
-            stopSources(pollers);
+            stopSources();
             Acknowledgements.awaitSent(name(), this::awaitQuiet, this::isFlushing, this::finishedPrefetched);
             stopConsumers();
         } finally {
-            awaitsPolls = false;
             stopping = false;
         }
         whenStopped.run();
@@ -199,7 +187,8 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         return reversed;
     }
 
-    private void stopSources(List<PollerEndpoint> pollers) {
+    private void stopSources() {
+        List<PollerEndpoint> pollers = new ArrayList<>();
         Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
         try {
             // Stops all sources before waiting, because a running source could keep the group busy forever.
@@ -209,6 +198,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
                     paused.put(poller, poller.getMaxMessagesPerPoll());
                     if (sources.get(poller) instanceof PollerEndpoint counted) {
                         counted.beginStop();
+                        pollers.add(counted);
                     } else {
                         poller.setMaxMessagesPerPoll(0);
                     }
@@ -218,7 +208,6 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
             }
             // Asks every poller, because each one ends its own poll when its time is up.
             waitWhile(() -> pollers.stream().map(PollerEndpoint::delaysStop).reduce(false, Boolean::logicalOr));
-            awaitsPolls = false;
             awaitQuiet();
             paused.keySet().forEach(this::stop);
         } finally {

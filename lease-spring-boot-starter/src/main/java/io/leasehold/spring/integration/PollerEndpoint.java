@@ -47,7 +47,8 @@ final class PollerEndpoint extends InboundEndpoint {
 
     /** Only the executor sees a whole poll. It has no public getter, and its setter would make the poller count as asynchronous. */
     @Override
-    void beforeStart() {
+    synchronized void beforeStart() {
+        cutOff = false;
         DirectFieldAccessor fields = new DirectFieldAccessor(poller);
         Executor executor = (Executor) Objects.requireNonNull(fields.getPropertyValue(EXECUTOR));
         if (!(executor instanceof CountingExecutor)) {
@@ -58,10 +59,12 @@ final class PollerEndpoint extends InboundEndpoint {
     /** Skips a poll that has waited in the executor's queue until the stop, or that is due after a freeze. */
     private void run(Runnable poll) {
         if (group.followedLease().isHeld() && begin()) {
+            boolean failed = true;
             try {
                 poll.run();
+                failed = false;
             } finally {
-                end();
+                end(failed);
             }
         }
     }
@@ -74,7 +77,9 @@ final class PollerEndpoint extends InboundEndpoint {
         return begins;
     }
 
-    private synchronized void end() {
+    /** A closing context interrupts the polls on its scheduler, which can make them fail. */
+    private synchronized void end(boolean failed) {
+        cutOff |= failed && marksItems && group.isStopping();
         polls.remove(Thread.currentThread());
     }
 
@@ -99,7 +104,6 @@ final class PollerEndpoint extends InboundEndpoint {
     synchronized void beginStop() {
         stopNs = runtime.nowNs();
         polls.replaceAll((thread, sinceNs) -> stopNs);
-        cutOff = false;
         goesOn = RiskySource.of(sourceOf(poller)) != null;
         if (!goesOn) {
             poller.setMaxMessagesPerPoll(0);
@@ -130,8 +134,8 @@ final class PollerEndpoint extends InboundEndpoint {
         if (isCutOff()) {
             LOG.warn(
                     "Listener {} has cut off a running poll. If its source has marked items as taken without a"
-                            + " transaction, they may be lost. If this was a planned stop, fetch fewer items at a time, or"
-                            + " raise lease.drain-timeout",
+                            + " transaction, they may be lost. If the poll needed more time, fetch fewer items or raise"
+                            + " lease.drain-timeout. If a shutdown has interrupted it, give the poller a taskExecutor",
                     group.name());
         }
         super.stop(lease);

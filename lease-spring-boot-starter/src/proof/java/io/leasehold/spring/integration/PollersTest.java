@@ -34,8 +34,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.dsl.PollerSpec;
@@ -52,7 +50,6 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.messaging.support.GenericMessage;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -212,7 +209,7 @@ class PollersTest {
 
     @Test
     void aQueryThatHangsIsCutOffWithAWarning(CapturedOutput log) {
-        try (SteppedLeader leader = Flows.lead(table(hold::pass), unlimited(), this::addRows)) {
+        try (SteppedLeader leader = Flows.lead(table(hold::passInterruptibly), unlimited(), this::addRows)) {
             hold.awaitBlocked();
             leader.begin(Stop.STEP_DOWN);
 
@@ -227,15 +224,19 @@ class PollersTest {
     @CsvSource({"STEP_DOWN, false", "PAUSE, false", "SHUTDOWN, false", "STEP_DOWN, true", "SHUTDOWN, true"})
     void theLastItemOfASupplierIsHandledHoweverLongThatTakes(Stop stop, boolean withExecutor) {
         Hold handler = new Hold(1);
-        ThreadPoolTaskExecutor executor = new ThreadPoolTaskExecutor();
-        PollerSpec poller = withExecutor ? unlimited().taskExecutor(executor) : unlimited();
-        executor.initialize();
         Consumer<Object> slowHandler = item -> {
-            handler.pass();
+            // Only a shutdown interrupts a poll, and only on the scheduler.
+            if (stop == Stop.SHUTDOWN && !withExecutor) {
+                handler.pass();
+            } else {
+                handler.passInterruptibly();
+            }
             handled.add(item);
         };
-        try (SteppedLeader leader = new SteppedLeader(Flows.polling(backlog(hold::pass), poller, slowHandler)
-                        .andThen(context -> context.registerBean(ThreadPoolTaskExecutor.class, () -> executor)));
+        try (SteppedLeader leader = new SteppedLeader(
+                        withExecutor
+                                ? Flows.inExecutor(backlog(hold::pass), unlimited(), slowHandler)
+                                : Flows.polling(backlog(hold::pass), unlimited(), slowHandler));
                 handler) {
             hold.awaitBlocked();
             leader.begin(stop);
@@ -252,36 +253,34 @@ class PollersTest {
     }
 
     @Test
-    void aShutdownLetsSpringInterruptAMessageThatOutlastsItsWait(CapturedOutput log) {
-        try (SteppedLeader leader =
-                new SteppedLeader(Flows.polling(backlog(() -> {}), unlimited(), this::handleAfterHold)
-                        .andThen(context -> TestPropertyValues.of("spring.lifecycle.timeout-per-shutdown-phase=4s")
-                                .applyTo(context)))) {
+    void aPollThatFailsBecauseSpringInterruptsItIsReported(@TempDir Path path, CapturedOutput log) throws IOException {
+        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), file -> hold.passInterruptibly())) {
             hold.awaitBlocked();
 
             leader.begin(Stop.SHUTDOWN);
 
             leader.awaitStopped();
-            assertThat(handled).isEmpty();
-            assertThat(log).containsOnlyOnce("The shutdown cuts off a running poll");
+            assertThat(log).containsOnlyOnce(CUT_OFF).contains("give the poller a taskExecutor");
         }
     }
 
     @Test
-    void aHandlerThatClosesTheContextDoesNotWaitForItsOwnPoll() {
-        CompletableFuture<Boolean> passed = new CompletableFuture<>();
-        try (SteppedLeader leader = new SteppedLeader(context -> {
-            Flows.polling(backlog(hold::pass), unlimited(), item -> context.close())
-                    .accept(context);
-            context.addApplicationListener(event -> {
-                if (event instanceof ContextClosedEvent) {
-                    passed.complete(true);
-                }
-            });
-        })) {
+    void aShutdownDoesNotInterruptAPollInAnExecutor(@TempDir Path path, CapturedOutput log) throws IOException {
+        Consumer<Object> handler = file -> {
+            hold.passInterruptibly();
+            handled.add(file);
+        };
+        try (SteppedLeader leader = new SteppedLeader(Flows.inExecutor(directory(path), unlimited(), handler))) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.begin(Stop.SHUTDOWN);
+            await().until(() -> !poller.isRunning());
+
             hold.open();
 
-            await().until(passed::isDone);
+            leader.awaitStopped();
+            assertThat(handled).hasSize(60);
+            assertThat(log).doesNotContain(CUT_OFF);
         }
     }
 
@@ -331,7 +330,7 @@ class PollersTest {
     @ParameterizedTest
     @EnumSource
     void aSourceThatBlocksGetsOnlyASecond(Stop stop, CapturedOutput log) {
-        try (SteppedLeader leader = Flows.lead(backlog(hold::pass), unlimited(), handled::add)) {
+        try (SteppedLeader leader = Flows.lead(backlog(hold::passInterruptibly), unlimited(), handled::add)) {
             hold.awaitBlocked();
             leader.begin(stop);
 
@@ -400,7 +399,7 @@ class PollersTest {
         var source = new AmqpMessageSource(mock(ConnectionFactory.class), "orders") {
             @Override
             protected @Nullable AbstractIntegrationMessageBuilder<Object> doReceive() {
-                hold.pass();
+                hold.passInterruptibly();
                 return null;
             }
         };
@@ -417,7 +416,7 @@ class PollersTest {
 
     @Test
     void inAnOutageOfTheStoreNoQueryIsAwaited(CapturedOutput log) {
-        try (SteppedLeader leader = Flows.lead(table(hold::pass), unlimited(), this::addRows)) {
+        try (SteppedLeader leader = Flows.lead(table(hold::passInterruptibly), unlimited(), this::addRows)) {
             hold.awaitBlocked();
 
             leader.loseStore();

@@ -243,7 +243,7 @@ class RiskySourcesTest {
 
         handOver(
                 Stop.SHUTDOWN,
-                handler -> Flows.polling(
+                handler -> Flows.inExecutor(
                         downloading(fetchSize), Pollers.fixedDelay(5).maxMessagesPerPoll(-1), handler));
 
         assertThat(log).doesNotContain(WARNING);
@@ -257,7 +257,8 @@ class RiskySourcesTest {
             var source = new SftpStreamingMessageSource(new SftpRemoteFileTemplate(sessions()));
             source.setRemoteDirectory("/");
             source.setFilter(new SftpPersistentAcceptOnceFileListFilter(seen, ""));
-            return polling(source, handler);
+            // The SFTP client fails if Spring interrupts it.
+            return Flows.inExecutor(source, Pollers.fixedDelay(5), handler);
         });
 
         assertThat(log).doesNotContain(WARNING);

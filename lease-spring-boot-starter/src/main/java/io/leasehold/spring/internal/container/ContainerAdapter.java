@@ -54,9 +54,6 @@ public interface ContainerAdapter {
     /** See {@link EndpointContainer}. Empty for other containers. */
     Set<String> outsideSources();
 
-    /** See {@link EndpointContainer}. False for other containers. */
-    boolean awaitsPolls();
-
     void start();
 
     void stop(Runnable whenStopped);

@@ -8,18 +8,13 @@ import io.leasehold.spring.internal.listener.NamedListeners;
 import io.leasehold.spring.internal.listener.Refusals;
 import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
-import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import io.leasehold.spring.internal.runtime.TestSlice;
-import io.leasehold.spring.internal.runtime.Waits;
-import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,7 +103,7 @@ public final class ContextLeases
             return;
         }
         if (event instanceof ContextClosedEvent) {
-            awaitPolls(closeLeases());
+            closeLeases();
         } else if (ManagedLease.isStart(event) && Candidacy.isCandidate(context)) {
             FirstElection.await(context, leases.get(), electionTimeout);
         }
@@ -129,27 +124,6 @@ public final class ContextLeases
         }
         leases.forEach(ManagedLease::awaitStopping);
         return leases;
-    }
-
-    /**
-     * Keeps a closing context from interrupting the running polls. This wait precedes all phases, so it leaves half of a phase's
-     * timeout to them, because the platform may kill the process after that timeout. Work that closes the context can't be awaited.
-     */
-    private void awaitPolls(List<ManagedLease> closing) {
-        BooleanSupplier polling = () -> closing.stream()
-                .flatMap(lease -> lease.group().containers().stream())
-                .anyMatch(ManagedContainer::awaitsPolls);
-        if (polling.getAsBoolean() && !LeaderContext.current().isAtWork()) {
-            Waits.pollWhile(
-                    polling,
-                    Collections.min(
-                            List.of(ShutdownRenewals.phaseTimeout(context).dividedBy(2), Waits.NO_TIMEOUT)));
-            if (polling.getAsBoolean()) {
-                LOG.warn(
-                        "The shutdown cuts off a running poll. If its source has marked items as taken without a transaction,"
-                                + " they may be lost. If polls need more time, raise spring.lifecycle.timeout-per-shutdown-phase");
-            }
-        }
     }
 
     /** This bean starts in the first phase, before the context starts any container. */

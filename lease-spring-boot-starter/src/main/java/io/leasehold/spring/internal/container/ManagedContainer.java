@@ -57,10 +57,6 @@ final class ManagedContainer {
         return container.outsideSources();
     }
 
-    boolean awaitsPolls() {
-        return container.awaitsPolls();
-    }
-
     void holdBack() {
         container.holdBack();
     }

@@ -13,7 +13,4 @@ public interface EndpointContainer {
 
     /** Whether {@code "*"} selects the container. If not, it follows a lease only when it is named. */
     boolean matchesWildcard();
-
-    /** Whether a stop is waiting for polls, which the context would interrupt if it stopped their endpoints now. */
-    boolean awaitsPolls();
 }
