@@ -57,12 +57,13 @@ final class PollerEndpoint extends InboundEndpoint {
     }
 
     /** Skips a poll that has waited in the executor's queue until the stop, or that is due after a freeze. */
-    private void run(Runnable poll) {
+    private void run(Runnable poll, Thread scheduler) {
         if (group.followedLease().isHeld() && begin()) {
             boolean failed = true;
             try {
                 poll.run();
-                failed = false;
+                // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
+                failed = scheduler.equals(Thread.currentThread()) && !poller.isActive() && !scheduler.isInterrupted();
             } finally {
                 end(failed);
             }
@@ -148,7 +149,8 @@ final class PollerEndpoint extends InboundEndpoint {
     private record CountingExecutor(PollerEndpoint endpoint, Executor executor) implements Executor {
         @Override
         public void execute(Runnable poll) {
-            executor.execute(() -> endpoint.run(poll));
+            Thread scheduler = Thread.currentThread();
+            executor.execute(() -> endpoint.run(poll, scheduler));
         }
     }
 }

@@ -265,6 +265,18 @@ class PollersTest {
     }
 
     @Test
+    void aReceiveThatSpringInterruptsIsReported(CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(table(hold::passInterruptibly), unlimited(), this::addRows)) {
+            hold.awaitBlocked();
+
+            leader.begin(Stop.SHUTDOWN);
+
+            leader.awaitStopped();
+            assertThat(log).containsOnlyOnce(CUT_OFF);
+        }
+    }
+
+    @Test
     void aShutdownDoesNotInterruptAPollInAnExecutor(@TempDir Path path, CapturedOutput log) throws IOException {
         Consumer<Object> handler = file -> {
             hold.passInterruptibly();
