@@ -172,12 +172,17 @@ public final class Admission {
     }
 
     private boolean isWorkRunning() {
+        return timelyCalls.get() > 0 || handlesMessages.getAsBoolean() || mayBeUnguardedWork();
+    }
+
+    /** The work of a partition or of another lease is no container's callback. */
+    private boolean mayBeUnguardedWork() {
         TermWork latest = work;
-        return timelyCalls.get() > 0
-                || handlesMessages.getAsBoolean()
-                || (latest != null
-                        && StopTimeouts.hasTime(latest.term())
-                        && !unguardedContainers().isEmpty());
+        LeaderContext caller = LeaderContext.current();
+        return latest != null
+                && (!caller.isAtWork() || caller.worksFor(leaseName))
+                && StopTimeouts.hasTime(latest.term())
+                && !unguardedContainers().isEmpty();
     }
 
     /** The names of the containers that haven't stopped yet, and whose messages aren't counted. Doesn't block. */

@@ -101,6 +101,9 @@ class CallsOnOtherThreadsTest {
                 .withBean(ListenerSource.class, () -> () -> Stream.of(container))
                 .run(context -> {
                     await().until(() -> listeners(context).stage() == ListenersStatus.Stage.STARTED);
+                    // Until its first message, the container would count as unguarded, and admit any call.
+                    container.enter();
+                    container.leave();
                     test.accept(context);
                 });
     }
