@@ -254,7 +254,7 @@ class IncidentsTest extends RecordedTest {
     @Fires({"LeasePartitionsAreIdle", "LeasePartitionHasProblem"})
     void noInstanceCanBeginAPartition() throws Exception {
         site.partitionFails = true;
-        start(2, site.withPartitions());
+        start(2, site.withPartitions().andThen(Target::skipElectionWait));
         recorder.run(LIMIT);
 
         expectPanel("Problems of partitions", "> 0");

@@ -32,13 +32,15 @@ final class Recorder implements AutoCloseable {
         scrape();
     }
 
+    /** No time passes during the start, because its wait for the first election is limited in real time. */
     Target start(String job, String instance, Consumer<Target> application) {
         Target target = new Target(job, instance, START.plus(elapsed));
         application.accept(target);
         running.add(target);
         discovered.add(target);
         all.add(target);
-        finish(target.start());
+        target.start().join();
+        threads.awaitRest();
         return target;
     }
 
@@ -66,13 +68,13 @@ final class Recorder implements AutoCloseable {
         }
     }
 
-    private void finish(CompletableFuture<Void> operation) {
+    private void finish(CompletableFuture<Void> stop) {
         threads.awaitRest();
-        for (int steps = 0; !operation.isDone(); steps++) {
-            assertThat(steps).as("steps of a start or a stop").isLessThan(1000);
+        for (int steps = 0; !stop.isDone(); steps++) {
+            assertThat(steps).as("steps of a stop").isLessThan(1000);
             step();
         }
-        operation.join();
+        stop.join();
     }
 
     private void step() {

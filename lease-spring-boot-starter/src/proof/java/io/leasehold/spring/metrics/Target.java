@@ -81,6 +81,11 @@ final class Target {
         return this;
     }
 
+    /** For an instance that can't get its share of the work. Its start would last until the election timeout. */
+    void skipElectionWait() {
+        Replica.setElectionTimeout(context, Duration.ZERO);
+    }
+
     CompletableFuture<Void> start() {
         return CompletableFuture.runAsync(
                 () -> {

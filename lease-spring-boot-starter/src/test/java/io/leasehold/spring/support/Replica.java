@@ -68,11 +68,16 @@ public record Replica(ConfigurableApplicationContext context, LeaderLease lease,
 
     /** Lets the context's start wait for the first election, however slow the machine is. */
     public static void awaitingTheElection(ConfigurableApplicationContext context) {
+        setElectionTimeout(context, Duration.ofMinutes(1));
+    }
+
+    /** The last call wins. */
+    public static void setElectionTimeout(ConfigurableApplicationContext context, Duration timeout) {
         context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {
             @Override
             public Object postProcessBeforeInitialization(Object bean, String name) {
                 if (bean instanceof ContextLeases leases) {
-                    leases.setElectionTimeout(Duration.ofMinutes(1));
+                    leases.setElectionTimeout(timeout);
                 }
                 return bean;
             }
