@@ -104,6 +104,10 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "org.springframework.integration.endpoint.AbstractPollingEndpoint",
                 type -> type.withField("taskExecutor"));
+        reflection.registerTypeIfPresent(
+                loader,
+                "org.springframework.integration.context.IntegrationObjectSupport",
+                type -> type.withField("taskScheduler"));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

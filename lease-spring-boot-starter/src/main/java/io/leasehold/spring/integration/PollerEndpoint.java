@@ -14,6 +14,7 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
+import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 
 /**
  * The poller of a source that can't take a message back. A stop waits for its running polls, because the source may have marked an
@@ -63,11 +64,19 @@ final class PollerEndpoint extends InboundEndpoint {
             try {
                 poll.run();
                 // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
-                failed = scheduler.equals(Thread.currentThread()) && !poller.isActive() && !scheduler.isInterrupted();
+                failed = hasInterrupted(scheduler) && !scheduler.isInterrupted();
             } finally {
                 end(failed);
             }
         }
+    }
+
+    /** Whether the poller's stop has interrupted this thread. It can't reach the threads that a scheduler starts for each task. */
+    private boolean hasInterrupted(Thread scheduler) {
+        return scheduler.equals(Thread.currentThread())
+                && !poller.isActive()
+                && !(new DirectFieldAccessor(poller).getPropertyValue("taskScheduler")
+                        instanceof SimpleAsyncTaskScheduler);
     }
 
     private synchronized boolean begin() {

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.dsl.PollerSpec;
@@ -50,6 +51,7 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.messaging.support.GenericMessage;
+import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -273,6 +275,27 @@ class PollersTest {
 
             leader.awaitStopped();
             assertThat(log).containsOnlyOnce(CUT_OFF);
+        }
+    }
+
+    /** Spring Boot uses this scheduler for virtual threads. */
+    @Test
+    void aPollThatItsSchedulerDoesNotInterruptIsNotReported(CapturedOutput log) {
+        Consumer<GenericApplicationContext> scheduler =
+                context -> context.registerBean("taskScheduler", SimpleAsyncTaskScheduler.class);
+        PollerSpec once = Pollers.fixedDelay(Duration.ofDays(1));
+        try (SteppedLeader leader = new SteppedLeader(
+                scheduler.andThen(Flows.polling(table(hold::passInterruptibly), once, this::addRows)))) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.begin(Stop.SHUTDOWN);
+            await().until(() -> !poller.isRunning());
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(5).hasSize(markedRows());
+            assertThat(log).doesNotContain(CUT_OFF);
         }
     }
 
