@@ -19,7 +19,6 @@ import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.EventDrivenConsumer;
-import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -53,7 +52,7 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
             group.endpoints().forEach(endpoint -> following.add(endpoint.getBeanName()));
         }
         followed.forEach(group -> checkGroup(group, tracer.graph(), following));
-        followed.forEach(group -> checkPollers(group, following));
+        followed.forEach(group -> checkPollers(group, followed));
         tracer.skippable().forEach(method -> checkCallers(method, tracer, following));
     }
 
@@ -83,19 +82,18 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
     }
 
-    /** The containers of a lease stop in parallel, and a poller can't return an item that finds no consumer. */
-    private void checkPollers(EndpointGroup group, Set<String> following) {
-        EndpointCatalog.endpointsOf(context).forEach((name, endpoint) -> {
-            if (endpoint instanceof SourcePollingChannelAdapter
-                    && following.contains(name)
-                    && group.outsideSources().contains(name)) {
-                LOG.warn(
+    /** The containers of a lease stop in parallel, and these pollers can't return an item that finds no consumer. */
+    private static void checkPollers(EndpointGroup group, List<EndpointGroup> followed) {
+        followed.stream()
+                .flatMap(other -> other.sources().stream())
+                .filter(PollerEndpoint.class::isInstance)
+                .map(InboundEndpoint::name)
+                .filter(group.outsideSources()::contains)
+                .forEach(name -> LOG.warn(
                         "Listener {} follows the lease. It doesn't wait for its poller '{}', so a hand-over can lose that"
                                 + " poller's last items. Give the poller and its consumers the same role",
                         group.name(),
-                        name);
-            }
-        });
+                        name));
     }
 
     private static boolean changesThread(MessageChannel channel) {

@@ -108,6 +108,10 @@ class InboundEndpoint {
         return channel instanceof IntegrationChannel guard ? guard.channel() : channel;
     }
 
+    final String name() {
+        return String.valueOf(endpoint.getBeanName());
+    }
+
     final boolean isActive() {
         return endpoint.isActive();
     }

@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
 
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
@@ -38,10 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.integration.amqp.inbound.AmqpMessageSource;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.debezium.inbound.DebeziumMessageProducer;
 import org.springframework.integration.dsl.IntegrationFlow;
@@ -334,6 +337,22 @@ class RiskySourcesTest {
 
         assertThat(log.getOut().contains("It doesn't wait for its poller 'orders.poller'"))
                 .isEqualTo(!sameRole);
+    }
+
+    @Test
+    void aConsumerMayStopApartFromThePollerOfABrokerThatRedelivers(CapturedOutput log) {
+        var source = new AmqpMessageSource(mock(ConnectionFactory.class), "orders");
+        standBy(
+                Flows.of(() -> IntegrationFlow.from(
+                                source,
+                                adapter -> adapter.id("orders.poller")
+                                        .poller(Pollers.fixedDelay(5))
+                                        .role("pollers"))
+                        .handle(message -> {}, consumer -> consumer.role("handlers"))
+                        .get()),
+                "*");
+
+        assertThat(log).doesNotContain("It doesn't wait for its poller");
     }
 
     @Test
