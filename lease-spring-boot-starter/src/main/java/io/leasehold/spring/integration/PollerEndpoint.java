@@ -63,10 +63,9 @@ final class PollerEndpoint extends InboundEndpoint {
             boolean failed = true;
             try {
                 poll.run();
-                // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
-                failed = hasInterrupted(scheduler) && !scheduler.isInterrupted();
+                failed = false;
             } finally {
-                end(failed);
+                end(scheduler, failed);
             }
         }
     }
@@ -87,9 +86,11 @@ final class PollerEndpoint extends InboundEndpoint {
         return begins;
     }
 
-    /** A closing context interrupts the polls on its scheduler, which can make them fail. */
-    private synchronized void end(boolean failed) {
-        cutOff |= failed && marksItems && group.isStopping();
+    /** Notes whether the poll has left marked items behind because of the stop. */
+    private synchronized void end(Thread scheduler, boolean failed) {
+        // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
+        boolean endedByInterrupt = hasInterrupted(scheduler) && (failed || !scheduler.isInterrupted());
+        cutOff |= marksItems && group.isStopping() && (endedByInterrupt || (failed && goesOn));
         polls.remove(Thread.currentThread());
     }
 
@@ -143,8 +144,8 @@ final class PollerEndpoint extends InboundEndpoint {
     void stop(LeaderLease lease) {
         if (isCutOff()) {
             LOG.warn(
-                    "Listener {} has cut off a running poll. If its source has marked items as taken without a"
-                            + " transaction, they may be lost. If the poll needed more time, fetch fewer items or raise"
+                    "Listener {} has cut off a running poll. Items that its source has marked as taken may be lost, unless a"
+                            + " transaction was rolled back. If the poll needed more time, fetch fewer items or raise"
                             + " lease.drain-timeout. If a shutdown has interrupted it, give the poller a taskExecutor",
                     group.name());
         }

@@ -128,6 +128,11 @@ class PollersTest {
         handled.add(item);
     }
 
+    private void failAfterHold(Object item) {
+        hold.pass();
+        throw new IllegalArgumentException("The order is malformed");
+    }
+
     @ParameterizedTest
     @EnumSource
     void theRowsOfASlowQueryAreHandledAndNoFurtherOnesAreMarked(Stop stop, CapturedOutput log) {
@@ -272,6 +277,33 @@ class PollersTest {
             hold.awaitBlocked();
 
             leader.begin(Stop.SHUTDOWN);
+
+            leader.awaitStopped();
+            assertThat(log).containsOnlyOnce(CUT_OFF);
+        }
+    }
+
+    @Test
+    void aHandlerThatFailsByItselfDuringAStepDownIsNotReportedAsCutOff(CapturedOutput log) {
+        try (SteppedLeader leader = Flows.lead(table(() -> {}), unlimited(), this::failAfterHold)) {
+            hold.awaitBlocked();
+            leader.begin(Stop.STEP_DOWN);
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(log).doesNotContain(CUT_OFF);
+        }
+    }
+
+    @Test
+    void aFailureThatStrandsQueuedFilesIsReported(@TempDir Path path, CapturedOutput log) throws IOException {
+        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::failAfterHold)) {
+            hold.awaitBlocked();
+            leader.begin(Stop.STEP_DOWN);
+            leader.assertWaitsFor(UNDER_A_SECOND);
+
+            hold.open();
 
             leader.awaitStopped();
             assertThat(log).containsOnlyOnce(CUT_OFF);
