@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
@@ -93,6 +94,10 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
 
     final boolean isStopping() {
         return stopping;
+    }
+
+    final boolean isContextClosed() {
+        return context instanceof ConfigurableApplicationContext configurable && configurable.isClosed();
     }
 
     final boolean hasStoppedConsumers() {

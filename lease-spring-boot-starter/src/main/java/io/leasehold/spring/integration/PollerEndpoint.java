@@ -1,6 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The poller of a source that can't take a message back. A stop waits for its running polls, because the source may have marked an
@@ -90,13 +92,19 @@ final class PollerEndpoint extends InboundEndpoint {
     private synchronized void end(Thread scheduler, boolean failed) {
         // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
         boolean endedByInterrupt = hasInterrupted(scheduler) && (failed || !scheduler.isInterrupted());
-        cutOff |= marksItems && group.isStopping() && (endedByInterrupt || (failed && goesOn));
-        polls.remove(Thread.currentThread());
+        if (polls.remove(Thread.currentThread()) != null) {
+            cutOff |= marksItems && group.isStopping() && (endedByInterrupt || (failed && goesOn));
+        }
     }
 
     /** Restarts the poll's limit while the message still counts, so that a stop sees no gap. */
     @Override
     boolean send(MessageChannel channel, Message<?> message, long timeout) {
+        if (group.isStopping()
+                && (group.isContextClosed() || !poller.isActive())
+                && !SharedMarks.areSetBy(sourceOf(poller))) {
+            throw refuse();
+        }
         MessageChannel restarting = (sent, limit) -> {
             try {
                 return channel.send(sent, limit);
@@ -105,6 +113,13 @@ final class PollerEndpoint extends InboundEndpoint {
             }
         };
         return super.send(restarting, message, timeout);
+    }
+
+    /** A closing context rejects scheduled tasks and interrupts polls. The next leader would repeat a message that fails halfway. */
+    private synchronized NotHolderException refuse() {
+        polls.remove(Thread.currentThread());
+        cutOff |= !(marksItems && TransactionSynchronizationManager.isActualTransactionActive());
+        return new NotHolderException("Listener " + group.name() + " received a message during the shutdown");
     }
 
     private synchronized void restartLimit() {
@@ -146,7 +161,7 @@ final class PollerEndpoint extends InboundEndpoint {
             LOG.warn(
                     "Listener {} has cut off a running poll. Items that its source has marked as taken may be lost, unless a"
                             + " transaction was rolled back. If the poll needed more time, fetch fewer items or raise"
-                            + " lease.drain-timeout. If a shutdown has interrupted it, give the poller a taskExecutor",
+                            + " lease.drain-timeout. If a shutdown has ended it, step down before the next one",
                     group.name());
         }
         super.stop(lease);

@@ -31,19 +31,23 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.dsl.PollerSpec;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.file.filters.ChainFileListFilter;
 import org.springframework.integration.file.filters.FileSystemPersistentAcceptOnceFileListFilter;
 import org.springframework.integration.file.inbound.FileReadingMessageSource;
 import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
 import org.springframework.integration.jdbc.metadata.JdbcMetadataStore;
+import org.springframework.integration.metadata.SimpleMetadataStore;
 import org.springframework.integration.support.AbstractIntegrationMessageBuilder;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -115,12 +119,16 @@ class PollersTest {
         for (int number = 0; number < 60; number++) {
             Files.createFile(path.resolve("order-" + number));
         }
-        var seen = new JdbcMetadataStore(database);
-        seen.afterPropertiesSet();
         var source = new FileReadingMessageSource();
         source.setDirectory(path.toFile());
-        source.setFilter(new FileSystemPersistentAcceptOnceFileListFilter(seen, ""));
+        source.setFilter(new FileSystemPersistentAcceptOnceFileListFilter(sharedStore(), ""));
         return source;
+    }
+
+    private JdbcMetadataStore sharedStore() {
+        var store = new JdbcMetadataStore(database);
+        store.afterPropertiesSet();
+        return store;
     }
 
     private void handleAfterHold(Object item) {
@@ -131,6 +139,105 @@ class PollersTest {
     private void failAfterHold(Object item) {
         hold.pass();
         throw new IllegalArgumentException("The order is malformed");
+    }
+
+    /** Delays the phase in which the context stops the pollers, as a web server's graceful shutdown does. */
+    private record SlowStop(Hold hold) implements SmartLifecycle {
+        @Override
+        public void start() {}
+
+        @Override
+        public void stop() {
+            hold.pass();
+        }
+
+        @Override
+        public boolean isRunning() {
+            return true;
+        }
+    }
+
+    /** Begins a shutdown during the first receive, and lets that receive end before or after Spring's interrupt. */
+    private void shutDownDuringReceive(MessageSource<?> source, PollerSpec spec, boolean interrupted) {
+        Hold earlierPhase = new Hold(1);
+        Consumer<GenericApplicationContext> beans = Flows.polling(source, spec, handled::add)
+                .andThen(context -> context.registerBean(SlowStop.class, () -> new SlowStop(earlierPhase)));
+        try (SteppedLeader leader = new SteppedLeader(beans);
+                earlierPhase) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.begin(Stop.SHUTDOWN);
+            (interrupted ? earlierPhase : hold).open();
+            await().until(() -> !poller.isRunning());
+            hold.open();
+            earlierPhase.open();
+            leader.awaitStopped();
+        }
+    }
+
+    /** Its handler could publish the rows and then fail, because the context is closing. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownRollsBackTheRowsOfATransactionalQueryUnhandled(boolean interrupted, CapturedOutput log) {
+        PollerSpec transactional = unlimited().transactional(new DataSourceTransactionManager(database));
+
+        shutDownDuringReceive(table(hold::pass), transactional, interrupted);
+
+        assertThat(handled).isEmpty();
+        assertThat(markedRows()).isZero();
+        assertThat(log).doesNotContain(CUT_OFF);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownHandlesTheRowsThatAreMarkedForGood(boolean interrupted, CapturedOutput log) {
+        shutDownDuringReceive(table(hold::pass), unlimited(), interrupted);
+
+        assertThat(markedRows()).isPositive().isEqualTo(5 * handled.size());
+        assertThat(log).doesNotContain(CUT_OFF);
+    }
+
+    @Test
+    void aShutdownLeavesTheRowsOfAQueryWithoutAnUpdate() {
+        var source = new JdbcPollingChannelAdapter(database, "select 1");
+        source.setRowMapper((row, number) -> {
+            hold.pass();
+            return number;
+        });
+
+        shutDownDuringReceive(source, unlimited(), true);
+
+        assertThat(handled).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownRefusesTheLateItemOfASupplierWithAWarning(boolean interrupted, CapturedOutput log) {
+        shutDownDuringReceive(backlog(hold::pass), unlimited(), interrupted);
+
+        assertThat(handled).isEmpty();
+        assertThat(log).containsOnlyOnce(CUT_OFF);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"shared, 60", "local, 0", "none, 0"})
+    void aShutdownHandlesQueuedFilesOnlyIfASharedFilterHasAcceptedThem(String store, int count, @TempDir Path path)
+            throws IOException {
+        ChainFileListFilter<File> filters = new ChainFileListFilter<>();
+        filters.addFilter(files -> {
+            hold.pass();
+            return List.of(files);
+        });
+        if (!store.equals("none")) {
+            filters.addFilter(new FileSystemPersistentAcceptOnceFileListFilter(
+                    store.equals("shared") ? sharedStore() : new SimpleMetadataStore(), ""));
+        }
+        FileReadingMessageSource source = directory(path);
+        source.setFilter(filters);
+
+        shutDownDuringReceive(source, unlimited(), false);
+
+        assertThat(handled).hasSize(count);
     }
 
     @ParameterizedTest
@@ -228,16 +335,11 @@ class PollersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"STEP_DOWN, false", "PAUSE, false", "SHUTDOWN, false", "STEP_DOWN, true", "SHUTDOWN, true"})
+    @CsvSource({"STEP_DOWN, false", "PAUSE, false", "STEP_DOWN, true"})
     void theLastItemOfASupplierIsHandledHoweverLongThatTakes(Stop stop, boolean withExecutor) {
         Hold handler = new Hold(1);
         Consumer<Object> slowHandler = item -> {
-            // Only a shutdown interrupts a poll, and only on the scheduler.
-            if (stop == Stop.SHUTDOWN && !withExecutor) {
-                handler.pass();
-            } else {
-                handler.passInterruptibly();
-            }
+            handler.passInterruptibly();
             handled.add(item);
         };
         try (SteppedLeader leader = new SteppedLeader(
@@ -267,7 +369,7 @@ class PollersTest {
             leader.begin(Stop.SHUTDOWN);
 
             leader.awaitStopped();
-            assertThat(log).containsOnlyOnce(CUT_OFF).contains("give the poller a taskExecutor");
+            assertThat(log).containsOnlyOnce(CUT_OFF).contains("step down before the next one");
         }
     }
 

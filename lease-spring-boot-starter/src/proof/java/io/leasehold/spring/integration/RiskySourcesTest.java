@@ -33,6 +33,7 @@ import org.apache.sshd.server.keyprovider.SimpleGeneratorHostKeyProvider;
 import org.apache.sshd.sftp.server.SftpSubsystemFactory;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,10 +52,10 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.file.inbound.FileReadingMessageSource;
+import org.springframework.integration.jdbc.metadata.JdbcMetadataStore;
 import org.springframework.integration.mail.inbound.ImapIdleChannelAdapter;
 import org.springframework.integration.mail.inbound.ImapMailReceiver;
 import org.springframework.integration.mail.inbound.MailReceivingMessageSource;
-import org.springframework.integration.metadata.SimpleMetadataStore;
 import org.springframework.integration.mqtt.inbound.MqttPahoMessageDrivenChannelAdapter;
 import org.springframework.integration.mqtt.inbound.Mqttv5PahoMessageDrivenChannelAdapter;
 import org.springframework.integration.sftp.filters.SftpPersistentAcceptOnceFileListFilter;
@@ -63,6 +64,9 @@ import org.springframework.integration.sftp.inbound.SftpInboundFileSynchronizing
 import org.springframework.integration.sftp.inbound.SftpStreamingMessageSource;
 import org.springframework.integration.sftp.session.DefaultSftpSessionFactory;
 import org.springframework.integration.sftp.session.SftpRemoteFileTemplate;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 
 /** The sources that get a startup warning, and its remedies on a mail server and an SFTP server. */
 @NullMarked
@@ -76,8 +80,14 @@ class RiskySourcesTest {
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final GreenMail mail = new GreenMail(new ServerSetup(0, HOST, ServerSetup.PROTOCOL_IMAP));
     private final SshServer sftp = SshServer.setUpDefaultServer();
-    private final SimpleMetadataStore seen = new SimpleMetadataStore();
     private final List<DefaultSftpSessionFactory> clients = new CopyOnWriteArrayList<>();
+
+    @AutoClose("shutdown")
+    private final EmbeddedDatabase database = new EmbeddedDatabaseBuilder()
+            .generateUniqueName(true)
+            .setType(EmbeddedDatabaseType.H2)
+            .addScript("org/springframework/integration/jdbc/schema-h2.sql")
+            .build();
 
     @TempDir
     private Path temporary;
@@ -150,10 +160,16 @@ class RiskySourcesTest {
         return sessions;
     }
 
+    private SftpPersistentAcceptOnceFileListFilter sharedFilter() {
+        var seen = new JdbcMetadataStore(database);
+        seen.afterPropertiesSet();
+        return new SftpPersistentAcceptOnceFileListFilter(seen, "");
+    }
+
     private MessageSource<File> downloading(int fetchSize) {
         var synchronizer = new SftpInboundFileSynchronizer(sessions());
         synchronizer.setRemoteDirectory("/");
-        synchronizer.setFilter(new SftpPersistentAcceptOnceFileListFilter(seen, ""));
+        synchronizer.setFilter(sharedFilter());
         var source = new SftpInboundFileSynchronizingMessageSource(synchronizer);
         source.setLocalDirectory(newDirectory().toFile());
         source.setMaxFetchSize(fetchSize);
@@ -259,12 +275,23 @@ class RiskySourcesTest {
         handOver(Stop.SHUTDOWN, handler -> {
             var source = new SftpStreamingMessageSource(new SftpRemoteFileTemplate(sessions()));
             source.setRemoteDirectory("/");
-            source.setFilter(new SftpPersistentAcceptOnceFileListFilter(seen, ""));
+            source.setFilter(sharedFilter());
             // The SFTP client fails if Spring interrupts it.
             return Flows.inExecutor(source, Pollers.fixedDelay(5), handler);
         });
 
         assertThat(log).doesNotContain(WARNING);
+    }
+
+    @Test
+    void aStreamedFileIsMarkedForAllInstancesOnlyByASharedFilter() throws IOException {
+        startSftp();
+        var source = new SftpStreamingMessageSource(new SftpRemoteFileTemplate(sessions()));
+        assertThat(SharedMarks.areSetBy(source)).isFalse();
+
+        source.setFilter(sharedFilter());
+
+        assertThat(SharedMarks.areSetBy(source)).isTrue();
     }
 
     @Test
