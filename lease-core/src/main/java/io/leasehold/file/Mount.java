@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,7 @@ record Mount(String root, Path point, String type, String options) {
     /** Stands for the system drive of Windows, which has no table of mounts. */
     static final Mount WINDOWS = new Mount("", Path.of(""), "Windows", "");
 
-    private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
+    static final Path TABLE = Path.of("/proc/self/mountinfo");
     private static final Pattern LINE =
             Pattern.compile("\\S+ \\S+ \\S+ (?<root>\\S+) (?<point>\\S+) .* - (?<type>\\S+ \\S*) (?<options>\\S+)");
     private static final Pattern ESCAPED = Pattern.compile("\\\\([0-7]{3})");
@@ -48,7 +49,16 @@ record Mount(String root, Path point, String type, String options) {
     /** Returns the mount that a directory is on or would be created on, or null if it is unknown, as on macOS. */
     static @Nullable Mount of(Path directory) {
         try {
-            return of(SystemFiles.orParent(directory).toRealPath(), Files.readAllLines(MOUNTS, fileNameCharset()));
+            return ofRealPath(SystemFiles.orParent(directory).toRealPath());
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    /** Doesn't touch the mount itself, so an outage doesn't change the answer. */
+    static @Nullable Mount ofRealPath(Path directory) {
+        try {
+            return of(directory, Files.readAllLines(TABLE, fileNameCharset()));
         } catch (IOException | InvalidPathException e) {
             return null;
         }
@@ -84,6 +94,15 @@ record Mount(String root, Path point, String type, String options) {
         return FUSE.matcher(type).matches();
     }
 
+    /** Whether this is NFS 4.1 or later. See {@link DirectReads}. */
+    boolean canDeclineDelegations() {
+        return hasNfsOption("vers=4\\.[1-9][0-9]*");
+    }
+
+    private boolean hasNfsOption(String pattern) {
+        return type.startsWith("nfs") && Stream.of(options.split(",")).anyMatch(option -> option.matches(pattern));
+    }
+
     /** Whether a takeover is known to lose acknowledged commits on this file system. */
     private boolean losesCheckpoints() {
         return isSmb() || type.startsWith("fuse.glusterfs ");
@@ -108,11 +127,18 @@ record Mount(String root, Path point, String type, String options) {
                     "is on a file system without atomic writes (" + type + "), so two instances can lead at once",
                     "Use a local disk, NFS or another store." + ChangeAdvice.BEFORE_A_MOVE);
         }
-        if (type.startsWith("nfs") && List.of(options.split(",")).contains("nocto")) {
+        if (hasNfsOption("nocto")) {
             return new Flaw(
                     true,
                     "is mounted with nocto, so one host may not see what another one has written, and both can lead",
                     "Mount " + point + " without this option.");
+        }
+        if (canDeclineDelegations() && !DirectReads.areSupported()) {
+            return new Flaw(
+                    false,
+                    "is on NFS 4, and this JRE can't read without the cache (O_DIRECT), so a host that loses its link can"
+                            + " stop the leader",
+                    "Use a JRE with the module jdk.unsupported and the default file system provider.");
         }
         if (losesCheckpoints()) {
             String share = isSmb() ? "an SMB share" : "a GlusterFS volume";

@@ -21,8 +21,11 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +36,19 @@ final class SystemFiles implements FileOperations {
     private final Set<PosixFilePermission> fileMode;
     private final Set<PosixFilePermission> directoryMode;
     private final AtomicBoolean warnedOfMode = new AtomicBoolean();
+    private final Function<Path, @Nullable Mount> mounts;
+
+    /** By directory, whether its files are read with {@link DirectReads}. */
+    private final Map<Path, Boolean> directReads = new ConcurrentHashMap<>();
+
     private volatile boolean hasChangedFileMode;
 
     SystemFiles(FileStores.Options options) {
+        this(options, Mount::ofRealPath);
+    }
+
+    SystemFiles(FileStores.Options options, Function<Path, @Nullable Mount> mounts) {
+        this.mounts = mounts;
         fileMode = PosixFilePermissions.fromString(options.groupAccess() ? "rw-rw----" : "rw-------");
         directoryMode = PosixFilePermissions.fromString(options.groupAccess() ? "rwxrwx---" : "rwx------");
     }
@@ -73,10 +86,39 @@ final class SystemFiles implements FileOperations {
         if (isNonRegularFile(file)) {
             throw new FileSystemException(file.toString(), null, "is not a regular file");
         }
-        try (InputStream in = Files.newInputStream(file)) {
-            return in.readNBytes(limit);
+        try {
+            return isReadDirectly(file.resolveSibling("")) ? readDirectly(file, limit) : readCached(file, limit);
         } catch (NoSuchFileException e) {
             return null;
+        }
+    }
+
+    /** Remembers no answer for a directory that is missing or unreachable, because its mount is unknown. */
+    private boolean isReadDirectly(Path directory) throws IOException {
+        Boolean direct = directReads.get(directory);
+        if (direct == null) {
+            Mount mount = mounts.apply(directory.toRealPath());
+            direct = mount != null && mount.canDeclineDelegations() && DirectReads.areSupported();
+            directReads.put(directory, direct);
+        }
+        return direct;
+    }
+
+    private byte[] readDirectly(Path file, int limit) throws IOException {
+        try {
+            return DirectReads.read(DirectReads.open(file), limit);
+        } catch (NoSuchFileException e) {
+            throw e;
+        } catch (IOException e) {
+            // The path may lead to another file system by now.
+            directReads.remove(file.resolveSibling(""));
+            throw e;
+        }
+    }
+
+    private static byte[] readCached(Path file, int limit) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return in.readNBytes(limit);
         }
     }
 
