@@ -224,6 +224,13 @@ final class Leader {
         return STEP_AGAIN;
     }
 
+    /** A failed read normally counts only if its repetition fails too, but the end of the term leaves none. */
+    private void rememberLastFailure(@Nullable Exception failure) {
+        if (failure != null && candidate.memory().isReachable()) {
+            candidate.memory().storeFailed(failure);
+        }
+    }
+
     private void cancelVerifyRead() {
         if (verifying && !releasing) {
             verifying = false;
@@ -234,6 +241,7 @@ final class Leader {
     /** The term is over, so the leader writes nothing more. The listeners have until the deadline to stop. */
     private Next endWithoutRelease() {
         cancelVerifyRead();
+        rememberLastFailure(renewal.failure());
         long leftNs = term.untilDeadlineNs();
         boolean stopped = listeners.haveStopped();
         if (leftNs > 0 && !stopped) {
@@ -294,6 +302,7 @@ final class Leader {
                     term.epoch(),
                     releaseFailure);
         }
+        rememberLastFailure(releaseFailure);
         recorder.ended(outcome, releaseFailure);
         if (term.wasOffered()) {
             return Next.TermEnded.OFFER;

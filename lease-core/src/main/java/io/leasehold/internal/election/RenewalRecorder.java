@@ -97,6 +97,12 @@ final class RenewalRecorder {
         failure = cause;
     }
 
+    /** The failure of the latest renewal so far; null if there is none. */
+    @Nullable
+    Exception failure() {
+        return failure;
+    }
+
     void confirmed() {
         note(Outcome.CONFIRMED, null);
         count(RenewOutcome.CONFIRMED);

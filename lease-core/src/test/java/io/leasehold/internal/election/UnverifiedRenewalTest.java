@@ -28,6 +28,8 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The eight rules of "Files: unverified renewals" in docs/protocol.md, with faults in the operations of the real file store. {@code
@@ -158,6 +160,39 @@ public class UnverifiedRenewalTest {
         leader.election.stepDown();
         leader.settle();
         assertSteppedDownWithoutAWrite(SurrenderReason.STEPPED_DOWN);
+    }
+
+    /** The next poll can take as long to time out, so it can't be left to report the outage. */
+    @ParameterizedTest
+    @CsvSource({"false, 10000", "false, 7900", "true, 10000"})
+    void aTermThatEndsWithAFailedReadLeavesTheStoreUnreachable(boolean steppingDown, long timeoutMs) {
+        files.inject(OWN_READ, Fault.FAILS);
+        files.before(OWN_READ, () -> clock.advance(Duration.ofMillis(timeoutMs)));
+        if (steppingDown) {
+            leader.election.stepDown();
+        }
+        stepAfter(RENEW);
+        if (leader.election.phase() != Phase.STANDBY) {
+            stepAfter(PAUSE);
+        }
+        assertThat(leader.election.phase()).isEqualTo(Phase.STANDBY);
+        assertThat(leader.status().reachable()).isFalse();
+        assertThat(leader.status().lastFailure()).contains(steppingDown ? "was being read" : "injected");
+
+        files.heal();
+        leader.settle();
+        assertThat(leader.status().reachable()).isTrue();
+    }
+
+    @Test
+    void aTermThatEndsWithASlowReadLeavesTheStoreReachable() {
+        files.inject(OWN_READ, Fault.FAILS);
+        stepAfter(RENEW);
+        files.heal();
+        nextReadHangsForATtl();
+        stepAfter(PAUSE);
+        assertThat(leader.election.phase()).isEqualTo(Phase.STANDBY);
+        assertThat(leader.status().reachable()).isTrue();
     }
 
     @Test
