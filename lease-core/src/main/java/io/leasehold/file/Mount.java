@@ -133,6 +133,13 @@ record Mount(String root, Path point, String type, String options) {
                     "is mounted with nocto, so one host may not see what another one has written, and both can lead",
                     "Mount " + point + " without this option.");
         }
+        if (hasNfsOption("softerr|softreval")) {
+            return new Flaw(
+                    false,
+                    "is mounted with softerr or softreval, so a standby that loses its link reads from its cache, and"
+                            + " can end the leader's term when it returns",
+                    "Mount " + point + " with hard, and without these options.");
+        }
         if (canDeclineDelegations() && !DirectReads.areSupported()) {
             return new Flaw(
                     false,

@@ -50,6 +50,7 @@ class MountTest {
     @ValueSource(
             strings = {
                 "50 29 0:45 / /mnt/shared rw - nfs4 filer:/export rw,vers=4.2,hard,proto=tcp",
+                "50 29 0:45 / /mnt/shared rw - nfs filer:/export rw,vers=3,soft,proto=tcp",
                 "50 29 0:45 / /mnt/shared rw - ceph 10.0.0.1:/ rw",
                 "50 29 0:45 / /mnt/share rw - fuse.s3fs s3fs rw",
                 "50 29 0:45 / /mnt/shared/orders/below rw - fuse.s3fs s3fs rw",
@@ -58,6 +59,14 @@ class MountTest {
             })
     void noFlawIsReportedForOtherMounts(String mount) {
         assertThat(flaw(ROOT, mount)).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"vers=3,softerr", "vers=4.1,softerr,softreval", "vers=4.2,soft,softreval"})
+    void aMountThatAnswersFromItsCacheInAnOutageIsDoubtful(String options) {
+        Mount.Flaw flaw = Objects.requireNonNull(flaw(ROOT, "50 29 0:45 / /mnt rw - nfs filer:/export rw," + options));
+        assertThat(flaw.isCertain()).isFalse();
+        assertThat(flaw.what()).contains("softerr or softreval");
     }
 
     @Test
