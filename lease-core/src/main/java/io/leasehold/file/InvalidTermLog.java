@@ -30,7 +30,7 @@ final class InvalidTermLog {
     void missing(long epoch) {
         LOG.warn(
                 "{} is missing: it was deleted, or its claim was interrupted. If the state's file of that epoch was also"
-                        + " deleted, the work resumes from older checkpoints",
+                        + " deleted, and no replacement of it is left, the work resumes from older checkpoints",
                 directory.file(epoch));
     }
 

@@ -5,9 +5,11 @@ import io.leasehold.internal.json.Json.UnreadableException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -70,24 +72,31 @@ record StandIns(Path directory, FileOperations files) {
     /**
      * Reads a term that was just missing: its file if that is back, and otherwise its oldest complete replacement. A
      * newer one may belong to a write that is about to fail. Returns null if there is neither, or no anchor.
+     *
+     * @param onReplacement receives the replacement whose contents are returned
      */
-    byte @Nullable [] readMissing(Path term, int limit) throws IOException {
+    byte @Nullable [] readMissing(Path term, int limit, Consumer<Path> onReplacement) throws IOException {
         List<String> before = null;
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             List<String> names = files.list(directory);
             List<String> replacements = replacementsOf(term, names);
             // One write can hide the replacements from one listing, so two have to agree.
             boolean settled = replacements.equals(before) && !names.contains(name(term));
-            NavigableMap<Long, byte[]> complete = new TreeMap<>();
+            NavigableMap<Long, Map.Entry<Path, byte[]>> complete = new TreeMap<>();
             for (String name : replacements) {
-                settled &= addIfComplete(files.read(directory.resolve(name), limit), complete);
+                settled &= addIfComplete(directory.resolve(name), limit, complete);
             }
             byte[] contents = files.read(term, limit);
             if (contents != null || !names.contains(name(anchorOf(term)))) {
                 return contents;
             }
             if (settled) {
-                return complete.isEmpty() ? null : complete.firstEntry().getValue();
+                if (complete.isEmpty()) {
+                    return null;
+                }
+                Map.Entry<Path, byte[]> oldest = complete.firstEntry().getValue();
+                onReplacement.accept(oldest.getKey());
+                return oldest.getValue();
             }
             before = replacements;
             new WholeFiles(directory, files).touchDirectory();
@@ -97,10 +106,12 @@ record StandIns(Path directory, FileOperations files) {
     }
 
     /** Returns false if the replacement has vanished since the listing. */
-    private static boolean addIfComplete(byte @Nullable [] contents, NavigableMap<Long, byte[]> bySequence) {
+    private boolean addIfComplete(Path file, int limit, NavigableMap<Long, Map.Entry<Path, byte[]>> bySequence)
+            throws IOException {
+        byte[] contents = files.read(file, limit);
         try {
             if (contents != null) {
-                bySequence.put(Json.readSequence(contents), contents);
+                bySequence.put(Json.readSequence(contents), Map.entry(file, contents));
             }
         } catch (UnreadableException e) {
             // A rename begins only when its source is complete.

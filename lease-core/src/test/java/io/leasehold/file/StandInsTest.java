@@ -125,6 +125,33 @@ class StandInsTest {
     }
 
     @Test
+    void aSuccessorNamesTheReplacementThatOverridesARestore() throws Exception {
+        String backup = directory.read(TERM);
+        directory.stateStore(files).open(2, "a", "id").write(NEW);
+        Path replacement = StandIns.newReplacementOf(directory.path.resolve("term-2.json"));
+        Files.move(directory.path.resolve("term-2.json"), replacement);
+        directory.write(TERM, backup);
+
+        try (LogCapture log = new LogCapture(FileStateStore.class)) {
+            StateStore successor = directory.stateStore();
+            assertThat(successor.snapshot()).isEqualTo(NEW);
+            assertThat(log.warnings()).as("a standby can meet a healthy gap").isEmpty();
+
+            assertThat(successor.open(3, "b", "id").entries()).isEqualTo(NEW);
+            assertThat(log.warnings()).singleElement().asString().contains(replacement.toString(), "backup");
+        }
+    }
+
+    @Test
+    void aReplacementBesideItsTermGetsNoWarning() {
+        failToRename();
+        try (LogCapture log = new LogCapture(FileStateStore.class)) {
+            assertThat(directory.stateStore().open(2, "b", "id").entries()).isEqualTo(OLD);
+            assertThat(log.warnings()).isEmpty();
+        }
+    }
+
+    @Test
     void aGapLosesNothingWithoutHardLinks() throws Exception {
         files.inject(Operation.LINK, Fault.FAILS);
         leader = directory.stateStore(files).open(2, "a", "id");
