@@ -164,7 +164,8 @@ final class CheckCommand {
         try {
             FILES.link(name, existing);
         } catch (IOException | UnsupportedOperationException e) {
-            return "Not supported. A crash during a claim can leave an unreadable file, and other instances then wait"
+            return "Not supported, unless this error is temporary: " + e
+                    + ". A crash during a claim can leave an unreadable file, and other instances then wait"
                     + " for the ttl. To avoid that, use a file system with hard links.";
         }
         try {

@@ -43,6 +43,11 @@ interface FileOperations {
     /** Creates a hard link to an existing file. Fails if the name is taken. */
     void link(Path name, Path existing) throws IOException;
 
+    /** Whether a link has ever succeeded, so that a failed one can't mean that there are no hard links. */
+    default boolean hasLinked() {
+        return false;
+    }
+
     /** Renames a file over another one. On NFS, the target can be missing meanwhile: see {@link StandIns}. */
     void move(Path from, Path to) throws IOException;
 

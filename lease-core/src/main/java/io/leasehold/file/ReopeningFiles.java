@@ -101,6 +101,11 @@ final class ReopeningFiles implements FileOperations {
     }
 
     @Override
+    public boolean hasLinked() {
+        return files.hasLinked();
+    }
+
+    @Override
     public void move(Path from, Path to) throws IOException {
         files.move(from, to);
     }

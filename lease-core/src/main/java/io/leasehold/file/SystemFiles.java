@@ -42,6 +42,7 @@ final class SystemFiles implements FileOperations {
     private final Map<Path, Boolean> directReads = new ConcurrentHashMap<>();
 
     private volatile boolean hasChangedFileMode;
+    private volatile boolean hasLinked;
 
     SystemFiles(FileStores.Options options) {
         this(options, Mount::ofRealPath);
@@ -159,6 +160,12 @@ final class SystemFiles implements FileOperations {
     @Override
     public void link(Path name, Path existing) throws IOException {
         Files.createLink(name, existing);
+        hasLinked = true;
+    }
+
+    @Override
+    public boolean hasLinked() {
+        return hasLinked;
     }
 
     @Override

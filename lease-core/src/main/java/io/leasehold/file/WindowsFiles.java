@@ -114,6 +114,11 @@ final class WindowsFiles implements FileOperations {
         syncFile(name);
     }
 
+    @Override
+    public boolean hasLinked() {
+        return portable.hasLinked();
+    }
+
     /** Never deletes the target first, because that would hide a term. */
     @Override
     public void move(Path from, Path to) throws IOException {
