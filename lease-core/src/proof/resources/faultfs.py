@@ -13,7 +13,7 @@ CONTROL is a file read at every call; it holds one mode, and is replaced by a re
     stale         opens for reading and listings show what this mount saw before the mode was set
     lost-rename   a rename is done and then answered with EIO          lost-link   the same for hard links
     torn:N        a write stores its first N bytes and answers EIO
-    no-chmod      chmod answers EPERM
+    no-chmod      chmod answers EPERM                                  eio-chmod   only the first chmod answers EIO
 The options are those of the mount, such as fsname and subtype.
 A call that waits creates the file CONTROL.hanging.
 Two mounts of one backing directory are two hosts. It ends with its standard input, or by: fusermount3 -u MOUNTPOINT
@@ -180,6 +180,9 @@ class FaultFs(Operations):
     def chmod(self, path, mode):
         if self.mode() == 'no-chmod':
             raise FuseOSError(errno.EPERM)
+        if self.mode() == 'eio-chmod' and not getattr(self, 'chmod_failed', False):
+            self.chmod_failed = True
+            raise FuseOSError(errno.EIO)
         os.chmod(self.real(path), mode)
 
     def chown(self, path, uid, gid):

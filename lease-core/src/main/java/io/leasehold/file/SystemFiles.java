@@ -229,15 +229,25 @@ final class SystemFiles implements FileOperations {
 
     /** With the setgid bit, new files get the directory's group instead of their creator's. */
     private void shareDirectory(Path directory) throws IOException {
+        if (trySetgid(directory)) {
+            return;
+        }
+        try {
+            Files.setPosixFilePermissions(directory, directoryMode);
+            // The server answers now, so the first failure may have been a timeout.
+            trySetgid(directory);
+        } catch (FileSystemException refused) {
+            warnUnlessShared(directory, directoryMode, refused);
+        }
+    }
+
+    private static boolean trySetgid(Path directory) {
         try {
             Files.setAttribute(directory, "unix:mode", SETGID | 0770);
+            return true;
         } catch (IOException | UnsupportedOperationException e) {
             // Some file systems and sandboxes refuse the bit.
-            try {
-                Files.setPosixFilePermissions(directory, directoryMode);
-            } catch (FileSystemException refused) {
-                warnUnlessShared(directory, directoryMode, refused);
-            }
+            return false;
         }
     }
 

@@ -75,6 +75,17 @@ class RealMountsTest {
     }
 
     @Test
+    void aTimeoutDoesNotCostADirectoryItsSetgidBit() throws Exception {
+        try (FaultyMount mount = mount()) {
+            mount.fail("eio-chmod");
+            open(mount);
+
+            assertThat((Integer) Files.getAttribute(mount.path().resolve("orders"), "unix:mode") & 07777)
+                    .isEqualTo(02770);
+        }
+    }
+
+    @Test
     void aClaimPublishesNoFileIfChmodStopsWorking() throws Exception {
         try (FaultyMount mount = mount()) {
             LeaseStore lease = open(mount);
