@@ -69,6 +69,7 @@ final class InstanceProgram implements LeaseListener {
         LeaseStatus status = lease.status();
         return switch (command) {
             case "phase" -> status.phase().name();
+            case "reachable" -> Boolean.toString(status.reachable());
             case "epoch" -> Long.toString(status.epoch());
             case "unverified" -> Long.toString(status.unverifiedRenews());
             case "confirmed" -> String.valueOf(lease.counts().renewals().get(RenewOutcome.CONFIRMED));

@@ -15,6 +15,9 @@ final class NfsScenarios {
     private static final Duration SHORT_OUTAGE = Duration.ofSeconds(5);
     private static final Duration LONG_OUTAGE = InstanceProgram.SETTINGS.ttl().plusSeconds(5);
 
+    /** A delegation of an unreachable client blocks the others for up to 90 s. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+
     private final History history;
     private final Instance first;
     private final Instance second;
@@ -41,6 +44,11 @@ final class NfsScenarios {
         awaitTermAfter(0);
         awaitStandby();
         handOvers();
+        if (!version.equals("3")) {
+            requireDelegations();
+        }
+        cutStandby();
+        deadLeader();
         staleHandles(version);
         frozenLeader();
         shortOutage();
@@ -64,6 +72,67 @@ final class NfsScenarios {
             awaitStandby();
         }
         check(report("Hand-overs: " + String.join(", ", times)).isEmpty(), "The hand-overs caused warnings");
+    }
+
+    /** Unless an ordinary read gets a delegation, the next two scenarios show nothing. */
+    private void requireDelegations() throws Exception {
+        shell("echo text >/export/delegated; cat /client1/delegated >/dev/null;"
+                + " grep -q 'type: deleg.*delegated' /proc/fs/nfsd/clients/*/states; rm /client1/delegated");
+    }
+
+    private void cutStandby() throws Exception {
+        Term term = history.latest();
+        Instance standby = standby();
+        setLink(standby, "down");
+        long pauseNs = longestPauseNs(term, LONG_OUTAGE);
+        setLink(standby, "up");
+        await("the standby reads again", () -> Boolean.parseBoolean(standby.send("reachable")));
+        pauseNs = Math.max(pauseNs, longestPauseNs(term, LONGEST_PAUSE.multipliedBy(2)));
+        check(history.latest().equals(term), "A standby that lost its link ended " + term);
+        check(pauseNs < LONGEST_PAUSE.toNanos(), "A standby that lost its link stopped the commits");
+        awaitStandby();
+        report("Cut standby: longest time without a commit " + seconds(pauseNs));
+    }
+
+    /** After the hand-overs, the successor has old terms to clean up, and so replaces the clean-up stamp. */
+    private void deadLeader() throws Exception {
+        long epoch = history.latest().epoch();
+        Instance old = leader();
+        setLink(old, "down");
+        long startNs = System.nanoTime();
+        await("the standby takes over", () -> history.latest().epoch() > epoch);
+        Term next = history.latest();
+        long takeoverNs = next.acquiredNs() - startNs;
+        long pauseNs = longestPauseNs(next, LONGEST_PAUSE.multipliedBy(2));
+        check(takeoverNs < LONG_OUTAGE.plus(LONGEST_PAUSE).toNanos(), "A dead leader delayed the takeover");
+        check(pauseNs < LONGEST_PAUSE.toNanos(), "A dead leader stopped its successor's commits");
+        setLink(old, "up");
+        await("the old leader reads again", () -> Boolean.parseBoolean(old.send("reachable")));
+        awaitStandby();
+        awaitRenewalOf(history.latest());
+        report("Dead leader: replaced after " + seconds(takeoverNs) + ", longest time without a commit "
+                + seconds(pauseNs));
+    }
+
+    private static void setLink(Instance instance, String state) throws IOException, InterruptedException {
+        shell("ip link set " + instance.client().replace("client", "server") + " " + state);
+    }
+
+    /** Watches a term for some time, and returns its longest time without a commit. */
+    private long longestPauseNs(Term term, Duration time) throws InterruptedException {
+        long startNs = System.nanoTime();
+        long committedNs = startNs;
+        long committed = history.lastCommitted(term);
+        long longestNs = 0;
+        for (long nowNs = startNs; nowNs - startNs < time.toNanos(); nowNs = System.nanoTime()) {
+            longestNs = Math.max(longestNs, nowNs - committedNs);
+            if (history.lastCommitted(term) > committed) {
+                committed = history.lastCommitted(term);
+                committedNs = nowNs;
+            }
+            Thread.sleep(100);
+        }
+        return longestNs;
     }
 
     private void staleHandles(String version) throws Exception {

@@ -8,6 +8,7 @@ import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +44,9 @@ final class StoreRaces {
     public static void main(String[] args) throws Exception {
         InstanceProgram.reportWarnings();
         StoreRaces races = new StoreRaces(List.of(Path.of(args[0]), Path.of(args[1])));
-        races.takeOverDuringCommits(races.firstStart());
+        String id = races.firstStart();
+        races.takeOverDuringCommits(id);
+        races.readStatesAroundBlocks(id);
     }
 
     /** The second client has cached that the markers are missing. Returns the lease's id. */
@@ -76,6 +79,27 @@ final class StoreRaces {
         require(counter(session) > 0, "No commit has raced with a takeover");
         System.out.println(
                 "  Takeovers during commits: " + TAKEOVERS + ", with " + counter(session) + " commits, nothing lost");
+    }
+
+    /** The sizes are those of a small and a large read, and the mount's rsize. The reader is interrupted. */
+    private void readStatesAroundBlocks(String id) throws IOException {
+        int epoch = (int) openedEpoch.get() + 1;
+        StateSession session = open(epoch, id);
+        Path file = Path.of(states.get(epoch % 2).location(), "term-" + epoch + ".json");
+        for (int block : new int[] {8 << 10, 256 << 10, 1 << 20}) {
+            for (int size = block - 1; size <= block + 1; size++) {
+                String value = "";
+                while (Files.size(file) != size) {
+                    session.write(Map.of("value", value));
+                    value = "x".repeat(value.length() + size - (int) Files.size(file));
+                }
+                Thread.currentThread().interrupt();
+                Map<String, String> found = states.get((epoch + 1) % 2).snapshot();
+                require(Thread.interrupted(), "A read has cleared the interrupt flag");
+                require(found.equals(session.entries()), "A state of " + size + " bytes was misread");
+            }
+        }
+        System.out.println("  States below, at and above a block: all read whole");
     }
 
     /** Retries as the election does, because continuous commits can make several reads in a row stale. */
