@@ -2,6 +2,7 @@ package io.leasehold.file;
 
 import static io.leasehold.file.FaultyFiles.calls;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.file.FaultyFiles.Call;
@@ -108,8 +109,19 @@ class FailedLinksTest {
                 }
             }
         });
-        assertOnlyThisOpeningFails(directory.stateStore(files));
+        leaveEmptyIfCreated(directory.path.resolve("term-2.json"));
+        assertThat(directory.stateStore(files).open(2, "b", "id").entries()).isEqualTo(ENTRIES);
         assertThat(deleted).isTrue();
+        assertThat(files.trace()).doesNotContain("CREATE term-2.anchor.json");
+    }
+
+    @Test
+    void aCheckPassesBesideTheCleanUpOfANewLeader() {
+        files.rememberLinks();
+        StateStore store = files.stateStore(directory.path);
+        files.before(LINKS, () -> directory.stateStore().open(2, "b", "id").verify());
+        assertThatNoException().isThrownBy(store::check);
+        assertThat(directory.has("term-2.json")).isTrue();
     }
 
     @Test
