@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,12 +31,12 @@ final class DirectReads {
     static final int LARGEST_READ = 256 * 1024;
     static final int SHARED_BUFFERS = 4;
     private static final int SMALL_READ = 8 * 1024;
+    private static final int UNSHARED_READ = 64 * 1024;
 
-    /** The JDK keeps a buffer for each thread, as large as its largest read, unless it is given a direct one. */
-    private static final Queue<ByteBuffer> BUFFERS =
-            new ConcurrentLinkedQueue<>(Stream.generate(() -> ByteBuffer.allocateDirect(LARGEST_READ))
-                    .limit(SHARED_BUFFERS)
-                    .toList());
+    /** For large files. Given a heap buffer, the JDK keeps a direct one of that size for each thread. */
+    private static final Queue<ByteBuffer> BUFFERS = new ConcurrentLinkedQueue<>();
+
+    private static final Semaphore UNALLOCATED = new Semaphore(SHARED_BUFFERS);
 
     /** On another thread, an error would leave the caller waiting forever. */
     private static final ExecutorService CALLER =
@@ -83,9 +83,34 @@ final class DirectReads {
 
     /** Reads at most {@code limit} bytes, and closes the file. */
     static byte[] read(AsynchronousFileChannel file, int limit) throws IOException {
-        ByteBuffer shared = BUFFERS.poll();
         try (file) {
-            return read(file, limit, shared != null ? shared : ByteBuffer.allocate(SMALL_READ));
+            long size = file.size();
+            ByteArrayOutputStream contents = new ByteArrayOutputStream();
+            while (contents.size() < limit) {
+                // A read beyond the end of the file also costs a request for each rsize of its length.
+                int wanted = (int) Math.min(limit - contents.size(), Math.max(SMALL_READ, size + 1 - contents.size()));
+                if (!readPart(file, size, wanted, contents)) {
+                    break;
+                }
+            }
+            return contents.toByteArray();
+        }
+    }
+
+    /** Appends the next bytes. Returns false at the end of the file. */
+    private static boolean readPart(AsynchronousFileChannel file, long size, int wanted, ByteArrayOutputStream contents)
+            throws IOException {
+        ByteBuffer shared = wanted > SMALL_READ ? borrowBuffer() : null;
+        ByteBuffer buffer = shared != null ? shared : ByteBuffer.allocate(Math.min(wanted, UNSHARED_READ));
+        try {
+            int count = file.read(buffer.limit(Math.min(wanted, buffer.capacity())), contents.size())
+                    .get();
+            boolean isShort = buffer.hasRemaining();
+            byte[] part = new byte[buffer.flip().remaining()];
+            buffer.get(part);
+            contents.writeBytes(part);
+            // A read can be short anywhere, and the size can come from a cache, so the two have to agree.
+            return count >= 0 && !(isShort && contents.size() == size);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
         } catch (InterruptedException e) {
@@ -93,29 +118,19 @@ final class DirectReads {
             throw new InterruptedIOException();
         } finally {
             if (shared != null) {
-                BUFFERS.add(shared);
+                BUFFERS.add(shared.clear());
             }
         }
     }
 
-    /** A read can be short, and the size can come from a cache. They show the end of the file only if they agree. */
-    private static byte[] read(AsynchronousFileChannel file, int limit, ByteBuffer buffer)
-            throws IOException, ExecutionException, InterruptedException {
-        long size = file.size();
-        ByteArrayOutputStream contents = new ByteArrayOutputStream();
-        while (contents.size() < limit) {
-            // A read beyond the end of the file also costs a request for each rsize of its length.
-            long wanted = Math.min(limit - contents.size(), Math.max(SMALL_READ, size + 1 - contents.size()));
-            buffer.clear().limit((int) Math.min(wanted, buffer.capacity()));
-            int count = file.read(buffer, contents.size()).get();
-            boolean isShort = buffer.hasRemaining();
-            byte[] part = new byte[buffer.flip().remaining()];
-            buffer.get(part);
-            contents.writeBytes(part);
-            if (count < 0 || (isShort && contents.size() == size)) {
-                break;
-            }
+    /** Doesn't wait, because the reads that hold the buffers may be blocked on another mount. */
+    private static @Nullable ByteBuffer borrowBuffer() {
+        ByteBuffer free = BUFFERS.poll();
+        try {
+            return free == null && UNALLOCATED.tryAcquire() ? ByteBuffer.allocateDirect(LARGEST_READ) : free;
+        } catch (OutOfMemoryError e) {
+            // The limit of direct memory may still leave room for smaller reads.
+            return null;
         }
-        return contents.toByteArray();
     }
 }

@@ -76,10 +76,10 @@ class DirectReadsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0", "100", "8191", "8192", "50000"})
+    @CsvSource({"0", "100", "8191", "8192", "262144", "500000"})
     void anOutdatedSizeIsNotTheEnd(int cachedSize) throws Exception {
-        assertThat(DirectReads.read(new Served(contents(20_000), cachedSize, ALL), ALL))
-                .isEqualTo(contents(20_000));
+        assertThat(DirectReads.read(new Served(contents(300_000), cachedSize, ALL), ALL))
+                .isEqualTo(contents(300_000));
     }
 
     @Test
@@ -94,7 +94,7 @@ class DirectReadsTest {
         IOException timeout = new IOException("Input/output error");
         List<ByteBuffer> used = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            Served file = new Served(contents(700), 700, ALL);
+            Served file = new Served(contents(20_000), 20_000, ALL);
             file.before = buffer -> {
                 used.add(buffer);
                 throw timeout;
@@ -215,20 +215,35 @@ class DirectReadsTest {
     @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux has a table of mounts")
     void aJreWithoutTheModuleReadsFromTheCacheAndHasAWarning() throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--limit-modules=java.base",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallJre.class.getName(),
-                        Files.writeString(directory.resolve("file"), "checkpoints")
-                                .toString())
-                .redirectErrorStream(true)
-                .start();
-        assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        Path file = Files.writeString(directory.resolve("file"), "checkpoints");
+        assertThat(run("--limit-modules=java.base", SmallJre.class, file))
                 .contains("read checkpoints", "isCertain=false", "jdk.unsupported");
-        assertThat(process.waitFor()).isZero();
         assertThat(NFS.flaw()).isNull();
+    }
+
+    @Test
+    void aLargeFileIsReadWithoutRoomForASharedBuffer() throws Exception {
+        assertThat(run("-XX:MaxDirectMemorySize=128k", LittleMemory.class, file(contents(600_000))))
+                .contains("read 600000");
+    }
+
+    private static String run(String option, Class<?> program, Path file) throws Exception {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        ProcessBuilder builder = new ProcessBuilder(java, option, program.getName(), file.toString());
+        builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        Process process = builder.redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
+    }
+
+    static final class LittleMemory {
+        private LittleMemory() {}
+
+        public static void main(String[] arguments) throws IOException {
+            AsynchronousFileChannel file = DirectReads.open(Path.of(arguments[0]), StandardOpenOption.READ);
+            System.out.println("read " + DirectReads.read(file, ALL).length);
+        }
     }
 
     static final class SmallJre {
