@@ -105,6 +105,7 @@ class ArchitectureTest {
                 .as("a store does I/O on its caller's thread, unless there is a reason")
                 .containsOnly(
                         "DirectoryWatcher", // The watch service needs a waiting thread.
+                        "DirectReads", // The channel needs an executor, which stays on the caller's thread.
                         "SessionExecutor", // A JDBC call can block beyond its timeout.
                         "ExtraWorkers", // Commits of different partitions run in parallel.
                         "H2Dialect", // Ends the transactions that block a new leader.
