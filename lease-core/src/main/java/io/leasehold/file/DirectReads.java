@@ -129,7 +129,8 @@ final class DirectReads {
         try {
             return free == null && UNALLOCATED.tryAcquire() ? ByteBuffer.allocateDirect(LARGEST_READ) : free;
         } catch (OutOfMemoryError e) {
-            // The limit of direct memory may still leave room for smaller reads.
+            // Smaller reads may still fit. Each further attempt would wait for a garbage collection again.
+            UNALLOCATED.drainPermits();
             return null;
         }
     }
