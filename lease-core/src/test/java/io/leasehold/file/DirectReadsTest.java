@@ -125,6 +125,7 @@ class DirectReadsTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux reads directly, and Windows has another channel")
     void anInterruptDoesNotKeepAReadFromAnswering() throws Exception {
         Path file = file(contents(700));
         Thread.currentThread().interrupt();
@@ -188,7 +189,7 @@ class DirectReadsTest {
         assertThat(files.read(file, ALL)).isNull();
         assertThat(mounts).hasSize(1);
 
-        files.createDirectory(directory.resolve("state"));
+        Files.createDirectory(directory.resolve("state"));
         Files.write(file, contents(700));
         assertThat(files.read(file, ALL)).isEqualTo(contents(700));
         assertThat(files.read(file, ALL)).isEqualTo(contents(700));
@@ -222,6 +223,7 @@ class DirectReadsTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "Only Linux reads directly, and Windows has another channel")
     void aLargeFileIsReadWithoutRoomForASharedBuffer() throws Exception {
         assertThat(run("-XX:MaxDirectMemorySize=128k", LittleMemory.class, file(contents(600_000))))
                 .contains("read 600000");
