@@ -83,7 +83,11 @@ final class NfsScenarios {
     private void cutStandby() throws Exception {
         Term term = history.latest();
         Instance standby = standby();
+        // Each renewal recalls the standby's delegation, so the standby has to poll last before it is cut.
+        shell("kill -STOP " + leader().pid());
+        Thread.sleep(InstanceProgram.SETTINGS.renewInterval().multipliedBy(3).toMillis());
         setLink(standby, "down");
+        shell("kill -CONT " + leader().pid());
         long pauseNs = longestPauseNs(term, LONG_OUTAGE);
         setLink(standby, "up");
         await("the standby reads again", () -> Boolean.parseBoolean(standby.send("reachable")));
