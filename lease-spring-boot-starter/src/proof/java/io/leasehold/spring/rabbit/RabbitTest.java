@@ -37,6 +37,8 @@ import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageList
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
@@ -167,7 +169,11 @@ class RabbitTest extends ListenerContract {
         container.setDeclarationRetries(0);
 
         leader.context().getBean(AmqpAdmin.class).deleteQueue(destination());
-        await().until(() -> leader.listeners().startFailures() > 0);
+        HealthIndicator health = leader.context().getBean("leaseHealthIndicator", HealthIndicator.class);
+        await().pollInterval(Duration.ofMillis(1)).until(() -> {
+            assertThat(health.health()).extracting("status").isNotEqualTo(Status.DOWN);
+            return leader.listeners().startFailures() > 0;
+        });
         handleOneMore(leader);
         assertThat(term.isSurrendering()).isFalse();
     }

@@ -8,7 +8,9 @@ import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.support.Application;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Replica;
@@ -37,6 +39,7 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.PayloadApplicationEvent;
 
 class LeaseHealthTest {
     private final TestClock clock = TestClock.running();
@@ -162,10 +165,54 @@ class LeaseHealthTest {
         try (Replica holder = Replica.start(store, container)) {
             awaitStarted(holder);
             container.stop();
-            assertThat(health(holder).getStatus()).isEqualTo(Status.DOWN);
+            await().until(() -> health(holder).getStatus().equals(Status.DOWN));
             assertThat(health(holder).getDetails())
                     .containsEntry("reason", "listeners do not run")
                     .containsEntry("stopped", List.of("container"));
+        }
+    }
+
+    /** A RabbitMQ container stops first, and reports the failure of its consumer later. */
+    @Test
+    void aStoppedContainerIsUnknownUntilThePollsHaveFoundNoFailure() {
+        try (Replica holder = Replica.start(store, container)) {
+            awaitStarted(holder);
+            // Each poll needs this lock.
+            synchronized (holder.context().getBean(ContextLeases.class)) {
+                container.stop();
+
+                assertThat(health(holder).getStatus()).isEqualTo(Status.UNKNOWN);
+                assertThat(health(holder).getDetails()).containsEntry("stopped", List.of("container"));
+            }
+        }
+    }
+
+    @Test
+    void aLeaderWhosePreparationOutlastsATtlIsDown() {
+        CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+        try (Replica holder = Replica.start(
+                store,
+                context -> {
+                    clock.applyTo(context);
+                    context.addApplicationListener(event -> {
+                        if (event instanceof PayloadApplicationEvent<?> payload
+                                && payload.getPayload() instanceof LeadershipAcquired) {
+                            prepared.join();
+                        }
+                    });
+                },
+                container)) {
+            try {
+                await().until(() -> holder.listeners().stage() == Stage.STARTING);
+                assertThat(health(holder).getStatus()).isEqualTo(Status.UP);
+
+                clock.advanceUntil(() -> health(holder).getStatus().equals(Status.DOWN));
+
+                assertThat(health(holder).getDetails())
+                        .containsEntry("reason", "listeners have not been started within a ttl");
+            } finally {
+                prepared.complete(true);
+            }
         }
     }
 

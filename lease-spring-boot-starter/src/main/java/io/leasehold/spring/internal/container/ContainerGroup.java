@@ -118,12 +118,13 @@ public final class ContainerGroup implements MessageGate.Group {
                 && expected().allMatch(container -> container.keepsFailing() || container.isHealthy());
     }
 
-    /** Whether work has failed or awaits a message, and each container that doesn't run will be started again. */
-    public boolean isRetrying() {
-        Predicate<ManagedContainer> retried = container ->
-                container.keepsFailing() || container.streaks().anyMatch(streak -> streak.failure() != null);
-        return (expected().anyMatch(retried) || containers.values().stream().anyMatch(this::awaitsMessage))
-                && expected().allMatch(retried.or(ManagedContainer::isHealthy));
+    /**
+     * Whether work doesn't run and isn't retried: the term's preparation hasn't ended, or a container is {@linkplain
+     * ContainerSupervisor#isStalled() stalled}. A retry passes through neither state.
+     */
+    public boolean isStalled() {
+        TermSupervisor current = supervisor;
+        return current == null ? term != null : current.isAny(ContainerSupervisor::isStalled);
     }
 
     Stream<FailureStreak> streaks() {

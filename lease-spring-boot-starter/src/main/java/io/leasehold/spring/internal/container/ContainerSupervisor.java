@@ -5,6 +5,7 @@ import io.leasehold.Lease;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.stream.StreamLifecycle;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.FailureStreak.Kind;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +125,15 @@ final class ContainerSupervisor {
     /** Whether the container should be running. False during a pause, and during the first start after it. */
     boolean isExpected() {
         return !isPaused() && !resuming;
+    }
+
+    /**
+     * Whether the application has stopped the container, or a stream's event hangs. Only a poll can tell such a stop from
+     * a failure, because a container may stop before it reports the failure.
+     */
+    boolean isStalled() {
+        return (state == State.STOPPED && !container.isRunning())
+                || container.stream().anyMatch(StreamLifecycle::hangs);
     }
 
     boolean hangs() {

@@ -155,7 +155,7 @@ final class TermSupervisor {
         return nowNs - sinceNs >= ttl().toNanos();
     }
 
-    private boolean isAny(Predicate<ContainerSupervisor> condition) {
+    boolean isAny(Predicate<ContainerSupervisor> condition) {
         return supervisors.values().stream().anyMatch(condition);
     }
 

@@ -33,6 +33,11 @@ public final class StreamLifecycle implements SmartLifecycle {
         return bean.status();
     }
 
+    public boolean hangs() {
+        StreamRunner running = runner;
+        return running != null && running.hangs();
+    }
+
     public FailureStreak streak() {
         return bean.failuresOf(null).streak;
     }

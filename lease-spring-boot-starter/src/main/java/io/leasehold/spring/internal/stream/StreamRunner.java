@@ -229,9 +229,14 @@ final class StreamRunner {
         return Duration.ofNanos(Math.max(0, bean.nowNs() - lastNs));
     }
 
+    /** Whether an event has been running for the silence timeout. */
+    synchronized boolean hangs() {
+        return reading != null && reading.isInEvent() && isOverdue(reading);
+    }
+
     /** Not null during the back-off after a failure, and while an event hangs. */
     synchronized @Nullable String failure() {
-        return reading != null && reading.isInEvent() && isOverdue(reading)
+        return hangs()
                 ? description + ": an event hasn't finished within " + bean.lease.silenceTimeout()
                         + ". A thread dump shows where it waits"
                 : streak.failure();

@@ -100,6 +100,33 @@ class ContainerSupervisorTest {
     }
 
     @Test
+    void noStepOfARetryCountsAsStalledButALastingStopDoes() {
+        List<Boolean> stalled = new ArrayList<>();
+        start();
+        container.onStart(() -> {
+            stalled.add(group.isStalled());
+            failure.set(null);
+        });
+
+        for (Runnable step : List.<Runnable>of(
+                container::stop,
+                () -> pollAfter(1),
+                () -> failure.set("no queue"),
+                () -> pollAfter(1),
+                () -> pollAfter(1000),
+                () -> pollAfter(1))) {
+            step.run();
+            stalled.add(group.isStalled());
+        }
+        assertThat(stalled).hasSize(7).containsOnly(false);
+
+        container.stop();
+        pollAfter(1);
+        pollAfter(1);
+        assertThat(group.isStalled()).isTrue();
+    }
+
+    @Test
     void aRestartIsARecoveryOnlyAfterAMessage(CapturedOutput log) {
         start();
         Internals.adapterOf(reporting).gate().counts().countHandled();

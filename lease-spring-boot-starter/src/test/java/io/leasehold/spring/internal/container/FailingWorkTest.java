@@ -212,6 +212,7 @@ class FailingWorkTest {
         await().until(() -> lone.health().equals(Status.UNKNOWN));
 
         other.stop();
+        pass(Duration.ofSeconds(3));
 
         assertThat(lone.health()).isEqualTo(Status.DOWN);
     }

@@ -392,6 +392,23 @@ class LeaderStreamTest {
     }
 
     @Test
+    void anEventThatOutlastsTheSilenceTimeoutMakesTheHealthDown() {
+        Source source = new Source();
+        application(source)
+                .withPropertyValues("lease.leases.feed.silence-timeout=10m")
+                .run(context -> {
+                    HealthIndicator health = context.getBean("leaseHealthIndicator", HealthIndicator.class);
+                    Reading reading = source.reading(0);
+                    await().until(() -> listeners(context).stage() == ListenersStatus.Stage.STARTED);
+
+                    reading.handle("1", () -> {
+                        context.getBean(TestClock.class).advance(Duration.ofMinutes(10));
+                        assertThat(health.health()).extracting("status").isEqualTo(Status.DOWN);
+                    });
+                });
+    }
+
+    @Test
     void aStreamResumesAfterARestartOfTheContext() {
         Source source = new Source();
         application(source).run(context -> {
