@@ -4,10 +4,10 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerRegistries;
 import jakarta.jms.MessageListener;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -43,10 +43,10 @@ final class LeaseJmsAutoConfiguration {
                         JmsListenerEndpointRegistry.class, false, false)
                 .values();
         return () -> Stream.concat(
-                registries.stream()
-                        .flatMap(registry -> registry.getListenerContainerIds().stream()
-                                .map(id -> JmsContainer.of(
-                                        id, Objects.requireNonNull(registry.getListenerContainer(id))))),
-                beans.entrySet().stream().map(bean -> JmsContainer.of(bean.getKey(), bean.getValue())));
+                        registries.stream()
+                                .flatMap(registry -> ListenerRegistries.containers(
+                                        registry.getListenerContainerIds(), registry::getListenerContainer)),
+                        beans.entrySet().stream())
+                .map(found -> JmsContainer.of(found.getKey(), found.getValue()));
     }
 }

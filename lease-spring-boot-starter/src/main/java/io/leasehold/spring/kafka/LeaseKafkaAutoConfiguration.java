@@ -4,9 +4,9 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerRegistries;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -54,13 +54,10 @@ final class LeaseKafkaAutoConfiguration {
         ObjectProvider<DestinationTopicResolver> retryTopics =
                 context.getBeanProvider(DestinationTopicResolver.class, false);
         return () -> Stream.concat(
-                registries.stream()
-                        .flatMap(registry -> registry.getListenerContainerIds().stream()
-                                .map(id -> KafkaContainer.of(
-                                        id,
-                                        Objects.requireNonNull(registry.getListenerContainer(id)),
-                                        retryTopics::getIfUnique))),
-                beans.entrySet().stream()
-                        .map(bean -> KafkaContainer.of(bean.getKey(), bean.getValue(), retryTopics::getIfUnique)));
+                        registries.stream()
+                                .flatMap(registry -> ListenerRegistries.containers(
+                                        registry.getListenerContainerIds(), registry::getListenerContainer)),
+                        beans.entrySet().stream())
+                .map(found -> KafkaContainer.of(found.getKey(), found.getValue(), retryTopics::getIfUnique));
     }
 }

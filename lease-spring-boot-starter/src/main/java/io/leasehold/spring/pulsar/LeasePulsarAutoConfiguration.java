@@ -4,9 +4,9 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerRegistries;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -42,10 +42,10 @@ final class LeasePulsarAutoConfiguration {
                         PulsarListenerContainerRegistry.class, false, false)
                 .values();
         return () -> Stream.concat(
-                registries.stream()
-                        .flatMap(registry -> registry.getListenerContainerIds().stream()
-                                .map(id -> new PulsarContainer(
-                                        id, Objects.requireNonNull(registry.getListenerContainer(id))))),
-                beans.entrySet().stream().map(bean -> new PulsarContainer(bean.getKey(), bean.getValue())));
+                        registries.stream()
+                                .flatMap(registry -> ListenerRegistries.containers(
+                                        registry.getListenerContainerIds(), registry::getListenerContainer)),
+                        beans.entrySet().stream())
+                .map(found -> new PulsarContainer(found.getKey(), found.getValue()));
     }
 }

@@ -5,13 +5,13 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
+import io.leasehold.spring.internal.listener.ListenerRegistries;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
@@ -72,19 +72,12 @@ final class LeaseRabbitAutoConfiguration {
                         RabbitListenerEndpointRegistry.class, false, false)
                 .values();
         return () -> Stream.concat(
-                registries.stream()
-                        .flatMap(registry -> registry.getListenerContainerIds().stream()
-                                .map(id -> adapt(
-                                        id,
-                                        Objects.requireNonNull(
-                                                ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id)),
-                                        failures,
-                                        connections,
-                                        phaseTimeout,
-                                        runtime))),
-                beans.entrySet().stream()
-                        .map(bean ->
-                                adapt(bean.getKey(), bean.getValue(), failures, connections, phaseTimeout, runtime)));
+                        registries.stream()
+                                .flatMap(registry -> ListenerRegistries.<Object>containers(
+                                        registry.getListenerContainerIds(),
+                                        id -> ReflectionUtils.invokeMethod(CONTAINER_BY_ID, registry, id))),
+                        beans.entrySet().stream())
+                .map(found -> adapt(found.getKey(), found.getValue(), failures, connections, phaseTimeout, runtime));
     }
 
     private static ListenerContainer adapt(
