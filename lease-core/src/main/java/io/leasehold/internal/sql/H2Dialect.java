@@ -2,6 +2,10 @@ package io.leasehold.internal.sql;
 
 import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.Workers;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
@@ -48,15 +52,32 @@ final class H2Dialect extends Dialect {
     /** Spring Boot falls back to H2 in memory if no URL is set. */
     @Override
     public void logWarnings(SqlSession session) throws SQLException {
-        if (String.valueOf(session.connection().getMetaData().getURL()).startsWith("jdbc:h2:mem:")) {
+        String url = String.valueOf(session.connection().getMetaData().getURL());
+        if (url.startsWith("jdbc:h2:mem:")) {
             CheckWarnings.log(
                     LOG,
                     "The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
                             + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
                             + " reach (spring.datasource.url)");
+        } else if (!url.startsWith("jdbc:h2:tcp:") && !url.startsWith("jdbc:h2:ssl:") && !hasAutoServer(session)) {
+            CheckWarnings.log(
+                    LOG,
+                    "The lease's database is an H2 file without a server. Only one process can open it, and an instance"
+                            + " with a file of its own leads too. Run only one instance, or use a database that all"
+                            + " instances reach. To move a lease in use, follow recovery.md");
         } else {
             LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
                     + " A new leader that needs those rows has to wait");
+        }
+    }
+
+    /** The connection's URL omits {@code AUTO_SERVER}, but H2 writes that server's address into the lock file. */
+    private static boolean hasAutoServer(SqlSession session) throws SQLException {
+        try {
+            return Files.readString(Path.of(session.value("select database_path()") + ".lock.db"))
+                    .contains("server=");
+        } catch (IOException | InvalidPathException noLockFile) {
+            return false;
         }
     }
 

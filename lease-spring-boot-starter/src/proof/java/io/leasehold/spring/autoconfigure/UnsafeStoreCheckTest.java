@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.faults.Ports;
 import io.leasehold.file.FaultyFiles;
 import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.mongodb.MongoReplicaSet;
@@ -12,9 +13,11 @@ import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.bson.Document;
+import org.h2.tools.Server;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,15 +103,27 @@ class UnsafeStoreCheckTest {
     }
 
     @Test
-    void h2(@TempDir Path directory) {
+    void h2(@TempDir Path directory) throws SQLException {
         assertWarnsOnce(inDatabase("jdbc:h2:mem:unsafe"), "H2 in the memory of this process", "each of them can lead");
-        assertThat(warnings(inDatabase("jdbc:h2:" + directory.resolve("orders"))))
+        for (String file : List.of("jdbc:h2:%s/a", "jdbc:h2:file:%s/b", "jdbc:h2:%s/c;FILE_LOCK=SOCKET")) {
+            assertWarnsOnce(inDatabase(file.formatted(directory)), "an H2 file without a server");
+        }
+        assertThat(warnings(inDatabase("jdbc:h2:" + directory.resolve("d") + ";AUTO_SERVER=TRUE")))
                 .isEmpty();
+        int port = Ports.reserve();
+        Server server = Server.createTcpServer("-tcpPort", "" + port, "-ifNotExists", "-baseDir", directory.toString())
+                .start();
+        try {
+            assertThat(warnings(inDatabase("jdbc:h2:tcp://127.0.0.1:" + port + "/./e")))
+                    .isEmpty();
+        } finally {
+            server.stop();
+        }
     }
 
     @Test
     void aTableWithoutItsKey(@TempDir Path directory) {
-        String url = "jdbc:h2:" + directory.resolve("orders");
+        String url = "jdbc:h2:" + directory.resolve("orders") + ";AUTO_SERVER=TRUE";
         assertThat(warnings(inDatabase(url))).isEmpty();
         new JdbcTemplate(new DriverManagerDataSource(url, "sa", "")).execute("alter table lease drop primary key");
 
