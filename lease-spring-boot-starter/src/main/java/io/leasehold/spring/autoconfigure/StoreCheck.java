@@ -2,8 +2,10 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.internal.CheckWarnings;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.autoconfigure.internal.jdbc.PoolSchemaWarning;
 import io.leasehold.spring.autoconfigure.internal.jdbc.SocketTimeouts;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.transaction.FencingFindings;
 import io.leasehold.spring.internal.transaction.FencingFindings.Result;
@@ -75,6 +77,13 @@ final class StoreCheck implements SmartInitializingSingleton, ApplicationListene
                     Result.WARN,
                     "lease.store is none, so every instance leads without an election. Run only one instance");
         }
+        if (beans(LeaseProperties.class)
+                .anyMatch(properties -> !properties.leaderOnly().enabled())) {
+            print(Result.WARN, UpgradeWarnings.LEADER_ONLY_IS_OFF);
+        }
+        beans(LeaderOnlyPostProcessor.class)
+                .map(LeaderOnlyRegistry.ACCESSOR::get)
+                .forEach(LeaderOnlyRegistry::warnOfUnprocessedBeans);
         CheckWarnings.take().forEach(warning -> print(Result.WARN, warning));
         exit.accept(status);
     }

@@ -24,6 +24,10 @@ import org.springframework.core.Ordered;
  * Warns at startup about deprecated properties, and about settings whose meaning has changed since Preview 1.
  */
 final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent>, Ordered {
+    static final String LEADER_ONLY_IS_OFF = "lease.leader-only.enabled is false: @LeaderOnly methods run on every"
+            + " instance, and their transactions aren't fenced. The property is deprecated. Remove it. In a test, use"
+            + " @LeaseTest, and call grant() on its TestLease";
+
     private static final Logger LOG = LoggerFactory.getLogger(UpgradeWarnings.class);
 
     private final LeaseProperties properties;
@@ -73,10 +77,7 @@ final class UpgradeWarnings implements ApplicationListener<ContextRefreshedEvent
 
     private void checkProperties() {
         if (!properties.leaderOnly().enabled()) {
-            LOG.warn(
-                    "lease.leader-only.enabled is false: @LeaderOnly methods run on every instance, and their transactions"
-                            + " aren't fenced. The property is deprecated. Remove it. In a test, use @LeaseTest, and"
-                            + " call grant() on its TestLease");
+            LOG.warn(LEADER_ONLY_IS_OFF);
         }
         if (properties.verifyDelay() != null) {
             LOG.warn("lease.verify-delay is deprecated. Use lease.retry-delay");

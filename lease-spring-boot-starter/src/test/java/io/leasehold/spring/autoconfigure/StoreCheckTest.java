@@ -7,6 +7,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.file.FileStores;
+import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseConfigurationException;
@@ -122,6 +123,26 @@ class StoreCheckTest {
 
         assertThat(check(runner("lease.file.path=" + directory.resolve("copy"))))
                 .anyMatch(line -> line.matches("warn  .* or two instances will lead.*"));
+        assertThat(exits).containsExactly(0);
+    }
+
+    @Test
+    void turningLeaderOnlyOffGetsAWarning() {
+        assertThat(check(runner("lease.leader-only.enabled=false")))
+                .anyMatch(line -> line.matches("warn  lease.leader-only.enabled is false: .* every instance.*"));
+        assertThat(exits).containsExactly(0);
+    }
+
+    static class Report {
+        @LeaderOnly
+        public void send() {}
+    }
+
+    @Test
+    void anAnnotationWithoutEffectGetsAWarning() {
+        assertThat(check(runner().withInitializer(
+                                context -> context.getBeanFactory().registerSingleton("report", new Report()))))
+                .anyMatch(line -> line.startsWith("warn  @LeaderOnly has no effect on the bean 'report'"));
         assertThat(exits).containsExactly(0);
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.internal.Accessor;
+import io.leasehold.internal.CheckWarnings;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
@@ -111,9 +112,7 @@ public final class LeaderOnlyRegistry {
         if (sources.isInChild()) {
             findSources(true);
         }
-        if (interceptsMethods) {
-            warnOfUnprocessedBeans();
-        }
+        warnOfUnprocessedBeans();
     }
 
     /** Warns if a lifecycle bean that follows a lease uses a bean whose calls can be skipped. A job has other callers. */
@@ -190,15 +189,17 @@ public final class LeaderOnlyRegistry {
     }
 
     /** Finds annotated singletons that bypassed the post-processor. They aren't refused, because mocks in tests do that too. */
-    private void warnOfUnprocessedBeans() {
+    public void warnOfUnprocessedBeans() {
         Set<String> processed = annotatedBeans.stream().map(AnnotatedBean::name).collect(Collectors.toSet());
         for (String name : beans.getSingletonNames()) {
             Object bean = beans.getSingleton(name);
-            if (bean != null
+            if (interceptsMethods
+                    && bean != null
                     && !processed.contains(name)
                     && !LeaderOnlyAdvice.isGuarded(bean)
                     && needsPostProcessing(AopUtils.getTargetClass(bean))) {
-                LOG.warn(
+                CheckWarnings.log(
+                        LOG,
                         "@LeaderOnly has no effect on the bean '{}', so its methods run on every instance. Spring can't"
                                 + " proxy a bean that a BeanPostProcessor needs, or an object that was registered as an"
                                 + " instance. Inject it into the post-processor with @Lazy, or declare it with @Bean",
