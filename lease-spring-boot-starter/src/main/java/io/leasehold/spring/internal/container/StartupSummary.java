@@ -46,6 +46,10 @@ final class StartupSummary {
                 leaderOnlyWork.add("the leader of " + lease.name() + " runs " + work);
             }
         }
+        List<String> later = leaderOnlyWork.isEmpty() ? leaderOnly.laterBeans() : List.of();
+        if (!later.isEmpty()) {
+            leaderOnlyWork.add("a leader runs the @LeaderOnly methods of " + later + ", which Spring creates later");
+        }
         if (leases.isEmpty()) {
             LOG.info("Every instance runs everything, and works on its share of the partitions");
         } else if (leaderOnlyWork.isEmpty()) {

@@ -31,8 +31,12 @@ public record JobMethod(
 
     /** Returns {@code <bean name>.<method>}, which identifies a job in meters, logs and requests. */
     public static String nameOf(String beanName, Method method) {
-        return (ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName)
-                + "." + method.getName();
+        return nameOf(beanName) + "." + method.getName();
+    }
+
+    /** The bean's name as the application knows it, without the prefix of a scoped bean. */
+    public static String nameOf(String beanName) {
+        return ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName;
     }
 
     /** The text of the method's task. Spring shows nothing else of a task. */

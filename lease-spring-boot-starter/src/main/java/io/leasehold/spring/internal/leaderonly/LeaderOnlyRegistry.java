@@ -13,11 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.CannotLoadBeanClassException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -197,7 +201,7 @@ public final class LeaderOnlyRegistry {
                     && bean != null
                     && !processed.contains(name)
                     && !LeaderOnlyAdvice.isGuarded(bean)
-                    && needsPostProcessing(AopUtils.getTargetClass(bean))) {
+                    && matches(() -> AopUtils.getTargetClass(bean), LeaderOnlyMethod::needsPostProcessing)) {
                 CheckWarnings.log(
                         LOG,
                         "@LeaderOnly has no effect on the bean '{}', so its methods run on every instance. Spring can't"
@@ -208,10 +212,25 @@ public final class LeaderOnlyRegistry {
         }
     }
 
-    private boolean needsPostProcessing(Class<?> type) {
+    /** The names of the lazy or scoped beans that don't exist yet, and have work for a leader. */
+    public List<String> laterBeans() {
+        Predicate<LeaderOnlyMethod> follows =
+                method -> method.annotation() != null && (interceptsMethods || !method.isAdvised());
+        return Stream.of(beans.getBeanDefinitionNames())
+                .filter(name -> !beans.containsSingleton(name)
+                        && !beans.getBeanDefinition(name).isAbstract())
+                .filter(name -> matches(
+                        () -> beans.getType(name, false),
+                        type -> LeaderOnlyMethod.allOf(type).stream().anyMatch(follows)))
+                .map(JobMethod::nameOf)
+                .toList();
+    }
+
+    private boolean matches(Supplier<@Nullable Class<?>> loader, Predicate<Class<?>> condition) {
         try {
-            return candidates.contains(type) && LeaderOnlyMethod.needsPostProcessing(type);
-        } catch (IllegalStateException | LinkageError unloadable) {
+            Class<?> type = loader.get();
+            return type != null && candidates.contains(type) && condition.test(type);
+        } catch (CannotLoadBeanClassException | IllegalStateException | LinkageError unloadable) {
             // The class needs a missing library.
             return false;
         }

@@ -43,6 +43,7 @@ import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -196,6 +197,34 @@ class RefreshedListenersTest {
                     await().until(registry(context)::isRunning);
                     assertThat(log).doesNotContain("stay stopped");
                 });
+    }
+
+    @RefreshScope
+    static class ScopedMethod {
+        @LeaderOnly
+        public void run() {}
+    }
+
+    @Lazy
+    static class LazyMethod {
+        @LeaderOnly
+        public void run() {}
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Annotated.class, ScopedMethod.class, LazyMethod.class})
+    void theSummaryNamesWorkThatIsCreatedLater(Class<?> bean, CapturedOutput log) {
+        withJms.withUserConfiguration(bean)
+                .run(context -> assertThat(log)
+                        .doesNotContain("Nothing follows a lease", "[scopedTarget")
+                        .containsPattern(
+                                "Only a leader runs the @LeaderOnly methods of \\[[^,]*" + bean.getSimpleName() + "]"));
+    }
+
+    @Test
+    void aScopedBeanWithoutTheAnnotationFollowsNothing(CapturedOutput log) {
+        withJms.withUserConfiguration(Unnamed.class)
+                .run(context -> assertThat(log).contains("Nothing follows a lease"));
     }
 
     @Test
