@@ -3,7 +3,9 @@ package io.leasehold.spring.internal.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.atLeastOnce;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.verifyNoInteractions;
 
 import io.leasehold.LeaderLease;
@@ -33,6 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -44,6 +48,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -225,6 +230,36 @@ class RefreshedListenersTest {
     void aScopedBeanWithoutTheAnnotationFollowsNothing(CapturedOutput log) {
         withJms.withUserConfiguration(Unnamed.class)
                 .run(context -> assertThat(log).contains("Nothing follows a lease"));
+    }
+
+    @Test
+    void withLazyInitializationNotEvenTheLeaderHasTheListener() {
+        other.close();
+        withJms.withUserConfiguration(Annotated.class)
+                .withInitializer(context ->
+                        context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+                .run(context -> {
+                    await().until(() ->
+                            context.getBean(LeaderLifecycle.class).listeners().stage() == Stage.STARTED);
+
+                    assertThat(registry(context).getListenerContainers()).isEmpty();
+                });
+    }
+
+    record NeedsTheRegistry(JmsListenerEndpointRegistry registry) implements BeanPostProcessor, Ordered {
+        @Override
+        public int getOrder() {
+            return 0;
+        }
+    }
+
+    @Test
+    void anOrderedPostProcessorThatNeedsTheRegistryLetsAStandbyConnectUntilItIsStopped() {
+        withJms.withUserConfiguration(NeedsTheRegistry.class, Annotated.class).run(context -> {
+            await().until(() -> heldBack(context).size() == 1);
+
+            verify(broker, atLeastOnce()).createConnection();
+        });
     }
 
     @Test
