@@ -1,6 +1,6 @@
 package io.leasehold.spring;
 
-import io.leasehold.spring.internal.job.ScheduledRun;
+import io.leasehold.spring.internal.job.RunAttempt;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -19,6 +19,6 @@ public final class ScheduledTime {
      *     can set the time with {@code TestLease.runJob}
      */
     public static Optional<Instant> current() {
-        return Optional.ofNullable(ScheduledRun.currentTime());
+        return Optional.ofNullable(RunAttempt.currentTime());
     }
 }

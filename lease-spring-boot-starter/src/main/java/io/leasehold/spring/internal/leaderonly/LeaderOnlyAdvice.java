@@ -239,7 +239,9 @@ public final class LeaderOnlyAdvice {
             if (run == null) {
                 return invokeMethod(term, invocation);
             }
-            return run.hasSucceeded(term) ? skip(invocation) : run.invokeMethod(term, invocation);
+            return run.latest().hasSucceeded(term)
+                    ? skip(invocation)
+                    : run.latest().invokeMethod(term, invocation);
         }
         LeaderOnlyMethod annotated = methodOf(invocation);
         if (term == null && annotated.isListener()) {

@@ -1,0 +1,199 @@
+package io.leasehold.spring.internal.job;
+
+import io.leasehold.Lease;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.transaction.CutOff;
+import io.leasehold.spring.internal.transaction.EarlyRollback;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import java.time.Instant;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt at a {@link ScheduledRun}: it calls the method with its inner advice, adds the record to its transaction, and
+ * judges a failure. One thread runs it, and others may ask for its outcome.
+ */
+public final class RunAttempt {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+    private static final ThreadLocal<@Nullable Instant> TIME = new ThreadLocal<>();
+
+    private final JobRecorder recorder;
+    private final ScheduledRun run;
+
+    /** Whether this attempt's bean is cancelled. {@code @Retryable} can retry on the bean of an earlier call. */
+    private final BooleanSupplier beanCancelled;
+
+    /** The evidence for a retry, or null unless {@link RunPolicy#retriesStoreFailures()}. */
+    private final @Nullable StoreFailures storeFailures;
+
+    /** Whether the attempt has left the run incomplete, and no retry was claimed since. */
+    private final AtomicBoolean retryable = new AtomicBoolean();
+
+    /** The record in the attempt's transaction. */
+    private volatile @Nullable JobRecord joined;
+
+    /** Whether the method has returned in that transaction. */
+    private volatile boolean returned;
+
+    private volatile boolean succeeded;
+    private volatile boolean failedByStore;
+
+    /** Whether an executor has rejected the call that was to follow this attempt. */
+    private volatile boolean rejected;
+
+    RunAttempt(
+            JobRecorder recorder,
+            ScheduledRun run,
+            BooleanSupplier beanCancelled,
+            @Nullable StoreFailures storeFailures) {
+        this.recorder = recorder;
+        this.run = run;
+        this.beanCancelled = beanCancelled;
+        this.storeFailures = storeFailures;
+    }
+
+    public static @Nullable Instant currentTime() {
+        return TIME.get();
+    }
+
+    /** Notes the start, calls the remaining advice, such as {@code @Transactional}, and records the outcome. */
+    @Nullable
+    Object call(Lease term, MethodInvocation invocation) throws Throwable {
+        recorder.begin(run.time());
+        TIME.set(run.time());
+        boolean threw = true;
+        Throwable thrown = null;
+        try {
+            Object result = invocation.proceed();
+            threw = !returned && wasInterrupted(term);
+            return result;
+        } catch (Throwable failure) {
+            thrown = failure;
+            throw failure;
+        } finally {
+            TIME.remove();
+            // An exception of the commit doesn't count here, because the record shows whether the run committed.
+            boolean methodFailed = joined == null ? threw : !returned;
+            succeeded = recorder.end(term, outcome(thrown), methodFailed, joined) && recorder.isStored();
+            failedByStore =
+                    thrown != null && storeFailures != null && storeFailures.include(thrown, recorder.isUnwritten());
+            // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
+            retryable.set(!term.isSurrendering() && !recorder.hasCompleted(run.time()));
+        }
+    }
+
+    /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
+    public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+        if (storeFailures != null) {
+            storeFailures.methodBegins();
+        }
+        if (!ThreadTransaction.isWriting()) {
+            return invocation.proceed();
+        }
+        joined = null;
+        returned = false;
+        EarlyRollback.detectInMethod();
+        Object result;
+        try {
+            result = invocation.proceed();
+        } catch (Throwable failure) {
+            try {
+                // By default, a checked exception doesn't roll the transaction back.
+                endTransaction(term, isCutOff(term), failure);
+            } catch (RuntimeException e) {
+                failure.addSuppressed(e);
+            }
+            throw failure;
+        }
+        boolean interrupted = wasInterrupted(term);
+        endTransaction(term, interrupted, null);
+        returned = !interrupted;
+        return result;
+    }
+
+    private void endTransaction(Lease term, boolean cutOff, @Nullable Throwable thrown) {
+        if (cutOff) {
+            CutOff.rollBack(term);
+            return;
+        }
+        joined = recorder.joinTransaction(term, outcome(thrown));
+        if (storeFailures != null) {
+            storeFailures.watchTransaction();
+        }
+    }
+
+    private JobRecord.Run outcome(@Nullable Throwable thrown) {
+        return new JobRecord.Run(run.time(), run.requested(), thrown);
+    }
+
+    /** Whether the job has stopped early because of a shutdown, and has restored the interrupt flag instead of throwing. */
+    private boolean wasInterrupted(Lease term) {
+        return Thread.currentThread().isInterrupted() && isCutOff(term);
+    }
+
+    private boolean isCutOff(Lease term) {
+        return term.isSurrendering() || hasLostItsBean();
+    }
+
+    /** To be called before a retry. An attempt can succeed although it throws an exception during or after its commit. */
+    public boolean hasSucceeded(Lease term) {
+        succeeded |= returned && recorder.hasCommitted(term, joined);
+        if (succeeded) {
+            LOG.warn(
+                    "{}: the run of the job {} for {} has completed despite an exception, and isn't retried",
+                    term,
+                    recorder.name(),
+                    run.time());
+        }
+        return succeeded;
+    }
+
+    boolean isKnownToHaveSucceeded() {
+        return succeeded;
+    }
+
+    /** Runs Spring's task for the next attempt. If its executor rejects it, that attempt never begins, so this one notes it. */
+    void followWith(Runnable task) {
+        rejected = false;
+        try {
+            task.run();
+        } catch (RejectedExecutionException e) {
+            rejected = true;
+            retryable.set(true);
+            throw e;
+        }
+    }
+
+    boolean isRejected() {
+        return rejected;
+    }
+
+    boolean hasLostItsBean() {
+        return beanCancelled.getAsBoolean();
+    }
+
+    boolean isRetryable() {
+        return retryable.get();
+    }
+
+    /**
+     * Whether the attempt has failed because of the store, or on a bean that is destroyed by now. A bean's
+     * {@code @PreDestroy} can break the attempt before Spring cancels the task. True only once.
+     */
+    boolean claimRetry() {
+        return (failedByStore || ((rejected || hasLostItsBean()) && !recorder.hasCompleted(run.time())))
+                && retryable.getAndSet(false);
+    }
+
+    String reasonForRetry() {
+        if (rejected) {
+            return "was rejected by its executor";
+        }
+        return hasLostItsBean() ? "failed on a replaced bean" : "failed because of its database or the store";
+    }
+}
