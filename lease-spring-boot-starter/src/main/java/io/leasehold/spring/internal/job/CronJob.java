@@ -16,33 +16,22 @@ import org.springframework.scheduling.Trigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
 
 /** A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
-final class CronJob implements ScheduledJob {
+final class CronJob extends ScheduledJob {
     private static final String REMEDY = "To run it late, set catchUp in its @LeaderOnly";
 
-    private final JobControl control;
-    private final JobRecorder recorder;
-    private final JobTask task;
     private final FirstTime firstTime;
-    private final TaskScheduler scheduler;
-    private final Clock clock;
 
     /** The times of the calls that are postponed or running. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
     private final AtomicBoolean postponed = new AtomicBoolean();
-    private final JobTimer timer;
 
     /** Counts the starts, so that a call from before the last start schedules no further time. */
     private long generation;
 
     CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
-        this.control = control;
-        this.recorder = control.recorder();
-        this.task = control.task();
+        super(control, scheduler, clock);
         this.firstTime = firstTime;
-        this.scheduler = scheduler;
-        this.clock = clock;
-        this.timer = control.timer();
     }
 
     synchronized void start() {
@@ -112,7 +101,7 @@ final class CronJob implements ScheduledJob {
     }
 
     @Override
-    public void onNewBean(Change change, @Nullable Lease term) {
+    void onNewBean(Change change, @Nullable Lease term) {
         if (change == Change.NONE) {
             return;
         }
@@ -142,10 +131,5 @@ final class CronJob implements ScheduledJob {
         if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
             recorder.missed(term, record.next(), REMEDY);
         }
-    }
-
-    @Override
-    public JobControl control() {
-        return control;
     }
 }

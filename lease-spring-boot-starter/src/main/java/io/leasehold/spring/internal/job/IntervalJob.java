@@ -15,16 +15,10 @@ import org.springframework.scheduling.TaskScheduler;
  * A fixed rate or delay without {@code catchUp}. The scheduler calls it on every instance. A standby's calls are skipped, so a
  * new leader restarts its timer at the time when the next run is due. Thread-safe.
  */
-final class IntervalJob implements ScheduledJob {
+final class IntervalJob extends ScheduledJob {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
-    private final JobControl control;
-    private final JobRecorder recorder;
-    private final JobTask task;
-    private final TaskScheduler scheduler;
-    private final Clock clock;
     private final BooleanSupplier leads;
-    private final JobTimer timer;
 
     /** The number of the timer whose calls may run. */
     private long generation;
@@ -43,13 +37,8 @@ final class IntervalJob implements ScheduledJob {
     private @Nullable Lease ranIn;
 
     IntervalJob(JobControl control, TaskScheduler scheduler, Clock clock, BooleanSupplier leads) {
-        this.control = control;
-        this.recorder = control.recorder();
-        this.task = control.task();
-        this.scheduler = scheduler;
-        this.clock = clock;
+        super(control, scheduler, clock);
         this.leads = leads;
-        this.timer = control.timer();
     }
 
     private Schedule.Interval schedule() {
@@ -73,7 +62,7 @@ final class IntervalJob implements ScheduledJob {
 
     /** Only a new schedule starts afresh. Otherwise refreshes would add runs, or keep extending the initial delay. */
     @Override
-    public void onNewBean(Change change, @Nullable Lease term) {
+    void onNewBean(Change change, @Nullable Lease term) {
         if (change == Change.NEW_SCHEDULE) {
             start();
         } else if (change == Change.CANCELLED) {
@@ -183,10 +172,5 @@ final class IntervalJob implements ScheduledJob {
         } catch (RuntimeException e) {
             LOG.warn("{}: the scheduler has refused the job {}: {}", term, recorder.name(), e.toString());
         }
-    }
-
-    @Override
-    public JobControl control() {
-        return control;
     }
 }

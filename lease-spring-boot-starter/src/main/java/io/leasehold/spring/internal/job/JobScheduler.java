@@ -96,7 +96,7 @@ final class JobScheduler implements TaskScheduler {
         return schedules
                 .takeSlot(schedule)
                 .schedule(lease.jobs(), definition, name -> create(definition, schedules.entry(name), clock))
-                .timer()
+                .timer
                 .future();
     }
 

@@ -17,7 +17,7 @@ final class JobSlot {
         boolean wasOff = wasSwitchedOff;
         wasSwitchedOff = false;
         if (known != null
-                && known.control().task().definition().isSameKindAs(definition)
+                && known.task.definition().isSameKindAs(definition)
                 && jobs.restore(known.recorder().name(), known, term -> known.continueWith(definition, wasOff, term))) {
             return known;
         }
@@ -35,7 +35,7 @@ final class JobSlot {
     private <J extends LeaseJobs.Entry> J replace(
             LeaseJobs jobs, JobMethod method, int number, Function<String, J> factory) {
         if (job != null) {
-            job.timer().future().cancel(false);
+            job.timer.future().cancel(false);
         }
         return jobs.add(name == null ? method.name() : name, name == null ? number : 1, unique -> {
             name = unique;

@@ -3,10 +3,12 @@ package io.leasehold.spring.internal.job;
 import io.leasehold.Lease;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.internal.work.LeaseJobs;
+import java.time.Clock;
 import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.TaskScheduler;
 
 /** A job that has a task in the scheduler. */
-interface ScheduledJob extends LeaseJobs.Entry {
+abstract class ScheduledJob implements LeaseJobs.Entry {
     /** What the replacement of its bean means for a job's timer. */
     enum Change {
         NONE,
@@ -15,44 +17,58 @@ interface ScheduledJob extends LeaseJobs.Entry {
         NEW_SCHEDULE
     }
 
+    final JobControl control;
+    final JobRecorder recorder;
+    final JobTask task;
+    final JobTimer timer;
+    final TaskScheduler scheduler;
+    final Clock clock;
+
+    ScheduledJob(JobControl control, TaskScheduler scheduler, Clock clock) {
+        this.control = control;
+        this.recorder = control.recorder();
+        this.task = control.task();
+        this.timer = control.timer();
+        this.scheduler = scheduler;
+        this.clock = clock;
+    }
+
     /**
      * Continues with a bean that was replaced or initialized again. A run in progress finishes on the earlier instance.
      *
      * @param term null on a standby
      */
-    default void continueWith(JobDefinition next, boolean wasSwitchedOff, @Nullable Lease term) {
+    void continueWith(JobDefinition next, boolean wasSwitchedOff, @Nullable Lease term) {
         boolean isNew = wasSwitchedOff
-                || !next.schedule().id().equals(control().schedule().id());
-        control().task().redefine(next);
+                || !next.schedule().id().equals(control.schedule().id());
+        task.redefine(next);
         if (isNew) {
-            recorder().reschedule(next.schedule(), next.mode());
+            recorder.reschedule(next.schedule(), next.mode());
         }
-        Change ofTimer = timer().reopen() ? Change.CANCELLED : Change.NONE;
+        Change ofTimer = timer.reopen() ? Change.CANCELLED : Change.NONE;
         onNewBean(isNew ? Change.NEW_SCHEDULE : ofTimer, term);
     }
 
     /** Never runs at the same time as {@link #onTerm}, which a cancelled job may have missed. */
-    void onNewBean(Change change, @Nullable Lease term);
+    abstract void onNewBean(Change change, @Nullable Lease term);
 
-    default JobTimer timer() {
-        return control().timer();
+    @Override
+    public JobControl control() {
+        return control;
     }
 
     @Override
-    JobControl control();
-
-    @Override
-    default JobRecorder recorder() {
-        return control().recorder();
+    public JobRecorder recorder() {
+        return recorder;
     }
 
     @Override
-    default boolean isCancelled() {
-        return timer().isCancelled();
+    public boolean isCancelled() {
+        return timer.isCancelled();
     }
 
     @Override
-    default JobStatus status() {
-        return recorder().status(timer().next(), control().isPaused());
+    public JobStatus status() {
+        return recorder.status(timer.next(), control.isPaused());
     }
 }
