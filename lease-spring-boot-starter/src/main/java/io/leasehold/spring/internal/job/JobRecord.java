@@ -135,8 +135,9 @@ record JobRecord(
     }
 
     /** An extra run leaves the schedule as it is. */
-    JobRecord withCompletion(Run run, Instant following, boolean threw, Instant now) {
-        return after(run, run.request != null && run.request.isExtra ? next : following, run.time, threw, now);
+    JobRecord withCompletion(Run run, Instant following, Instant now) {
+        return after(
+                run, run.request != null && run.request.isExtra ? next : following, run.time, run.thrown != null, now);
     }
 
     /**

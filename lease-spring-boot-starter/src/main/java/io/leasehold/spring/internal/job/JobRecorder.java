@@ -198,7 +198,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         if (!isStored()) {
             return null;
         }
-        JobRecord completed = completed(run, run.thrown() != null);
+        JobRecord completed = completed(run);
         return entry.writeWithTransaction(current, completed, mode == Mode.RECORDED) ? completed : null;
     }
 
@@ -217,11 +217,11 @@ final class JobRecorder implements LeaseJobs.Recorder {
      *
      * @return whether the run has succeeded
      */
-    boolean end(Lease current, JobRecord.Run run, boolean threw, @Nullable JobRecord joined) {
+    boolean end(Lease current, JobRecord.Run run, boolean methodFailed, @Nullable JobRecord joined) {
         // The run counts as failed if the outcome of its transaction is unknown.
-        boolean failed = threw || joined != null;
+        boolean failed = methodFailed || joined != null;
         try {
-            failed = update(run, threw, joined, hasCommitted(current, joined));
+            failed = update(run, methodFailed, joined, hasCommitted(current, joined));
             store(current);
         } catch (RuntimeException e) {
             LOG.warn(
@@ -246,21 +246,21 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     /** Returns whether the run has failed. */
     private synchronized boolean update(
-            JobRecord.Run run, boolean threw, @Nullable JobRecord joined, boolean committed) {
-        boolean failed = threw || (joined != null && !committed);
+            JobRecord.Run run, boolean methodFailed, @Nullable JobRecord joined, boolean committed) {
+        boolean failed = methodFailed || (joined != null && !committed);
         if (isOvertaken(run.time())) {
             return failed;
         }
         if (committed) {
             record = joined;
         } else {
-            record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run, false);
+            record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run);
         }
         followChange();
         return failed;
     }
 
-    private synchronized JobRecord completed(JobRecord.Run run, boolean threw) {
+    private synchronized JobRecord completed(JobRecord.Run run) {
         Instant time = run.time();
         JobRecord before = Objects.requireNonNull(record);
         Instant now = clock.instant();
@@ -268,7 +268,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
                 : adapted(before.withCompletion(
-                        run, run.request() == null ? following(time, now) : schedule.after(time, now), threw, now));
+                        run, run.request() == null ? following(time, now) : schedule.after(time, now), now));
     }
 
     /** Asynchronous runs can end in any order. */
@@ -360,7 +360,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
     }
 
     /** Reports a time without a completed run. Terms that follow each other before the job's next run report it once. */
-    synchronized void missed(Lease current, Instant time, String remedy) {
+    synchronized void missed(Lease current, Instant time, String explanation) {
         if (!time.equals(reported)) {
             reported = time;
             counts.miss();
@@ -369,7 +369,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
                     current,
                     name,
                     time,
-                    remedy);
+                    explanation);
         }
     }
 
