@@ -285,7 +285,11 @@ public final class LeaderOnlyAdvice {
     private static LeaderOnlyMethod methodOf(MethodInvocation invocation) {
         Object target = invocation.getThis();
         Class<?> type = target == null ? invocation.getMethod().getDeclaringClass() : AopUtils.getTargetClass(target);
-        return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(invocation.getMethod(), type));
+        return methodOf(type, invocation.getMethod());
+    }
+
+    private static LeaderOnlyMethod methodOf(Class<?> type, Method called) {
+        return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(called, type));
     }
 
     private final class FirstCheck implements MethodInterceptor, ExclusiveCalls {
@@ -303,8 +307,7 @@ public final class LeaderOnlyAdvice {
 
         @Override
         public @Nullable CompletableFuture<Void> endOfCall(Object target, Method method) {
-            Class<?> type = AopUtils.getTargetClass(target);
-            LeaderOnlyMethod annotated = new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type));
+            LeaderOnlyMethod annotated = methodOf(AopUtils.getTargetClass(target), method);
             CompletableFuture<Void> end = permits.endOfCall(identity == null ? target : identity, annotated);
             return end == null || annotated.isAsync() ? null : end;
         }
@@ -320,7 +323,7 @@ public final class LeaderOnlyAdvice {
 
         @Override
         public boolean matches(Method method, Class<?> targetClass) {
-            return filter.test(new LeaderOnlyMethod(targetClass, AopUtils.getMostSpecificMethod(method, targetClass)));
+            return filter.test(methodOf(targetClass, method));
         }
     }
 }
