@@ -165,8 +165,6 @@ final class TermSupervisor {
                 .filter(FailureStreak::needsAnotherInstance)
                 .flatMap(streak -> Stream.ofNullable(streak.failure()))
                 .findFirst()
-                // A stream's failure names the lease, which the log messages of this class do already.
-                .map(failure -> failure.replace("Lease " + term.leaseName() + ": stream ", "Stream "))
                 .orElse(null);
     }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.StringUtils;
 
 /**
  * Keeps one stream connected for one term or partition. It reconnects with the pauses of its {@link FailureStreak}. Thread-safe.
@@ -30,6 +31,7 @@ final class StreamRunner {
 
     private final StreamBean bean;
     private final StreamOwner owner;
+    private final String subject;
     private final String description;
     private final StreamFailures failures;
     private final FailureStreak streak;
@@ -45,13 +47,17 @@ final class StreamRunner {
     StreamRunner(StreamBean bean, StreamOwner owner) {
         this.bean = bean;
         this.owner = owner;
-        this.description = "Lease " + bean.lease.name() + ": stream " + bean.name
-                + (owner.partition() == null ? "" : ", partition " + owner.partition());
+        this.subject = "Stream " + bean.name + (owner.partition() == null ? "" : ", partition " + owner.partition());
+        this.description = withLease(subject);
         this.failures = bean.failuresOf(owner.partition());
         this.streak = failures.streak;
         this.activeNs = bean.nowNs();
         failures.resumeAt(owner.state().get(bean.key));
         warnOfOrphans();
+    }
+
+    private String withLease(String text) {
+        return "Lease " + bean.lease.name() + ": " + StringUtils.uncapitalize(text);
     }
 
     /** A renamed bean would begin again without a word. */
@@ -180,7 +186,7 @@ final class StreamRunner {
                 && ending.end() == End.EVENT_FAILED
                 && ended.hasBegunWork()
                 && !EventBatch.isOfLease(cause);
-        String failure = streak.failed(description, ofEvent ? Kind.EVENT : Kind.CONNECTION, describe(ending));
+        String failure = withLease(streak.failed(subject, ofEvent ? Kind.EVENT : Kind.CONNECTION, describe(ending)));
         // Only the log names positions. The failure also appears in health details.
         LOG.warn(
                 "{}; reconnecting in {}{}{}",
@@ -239,6 +245,6 @@ final class StreamRunner {
         return hangs()
                 ? description + ": an event hasn't finished within " + bean.lease.silenceTimeout()
                         + ". A thread dump shows where it waits"
-                : streak.failure();
+                : Optional.ofNullable(streak.failure()).map(this::withLease).orElse(null);
     }
 }
