@@ -14,7 +14,10 @@ record TableFacts(String creation, boolean hasKey, String server) {
     /** A table that the catalog doesn't show is never refused. */
     static final TableFacts UNKNOWN = new TableFacts("", true, "");
 
-    /** A replica's table has another creation too, but a failover must not need an operator. */
+    /**
+     * Compares the table with an earlier reading. A table that was created again counts as a restore only on the same
+     * server. A replica's table has another creation too, and a failover must not need an operator.
+     */
     Storage since(TableFacts before) {
         if (creation.equals(before.creation)) {
             return Storage.SAME;

@@ -33,14 +33,20 @@ final class FieldWriters extends ValueSerializerModifier {
         };
     }
 
-    /** Whether the application has chosen the text. With a time zone, it has chosen whose midnight a day's text shows. */
+    /**
+     * Whether {@code @JsonFormat} sets the format: a pattern, a numeric shape, or a time zone for a {@code java.sql.Date}.
+     * That zone decides which midnight stands for the day.
+     */
     static boolean isOwnFormat(JsonFormat.Value format, Class<?> type) {
         return format.hasPattern()
                 || format.getShape().isNumeric()
                 || (format.hasTimeZone() && type.getName().equals("java.sql.Date"));
     }
 
-    /** Jackson would add the working directory. When it reads, it trims the text, and takes a colon for a URI's. */
+    /**
+     * Returns the text of a relative path, which Jackson would make absolute. Returns null if Jackson couldn't read the
+     * text back: it trims whitespace, and parses a {@code Path} with a colon as a URI.
+     */
     private static @Nullable String relativePath(Object path) {
         String text = path.toString();
         boolean readable = !text.isEmpty() && text.equals(text.trim()) && (path instanceof File || !text.contains(":"));

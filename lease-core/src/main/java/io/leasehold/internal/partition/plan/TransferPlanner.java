@@ -138,7 +138,7 @@ public final class TransferPlanner {
                                 partition -> ranks.getOrDefault(partition, Rank.UNMOVABLE))
                         .thenComparing(OwnedPartition::number, Comparator.reverseOrder()))
                 .toList();
-        // A healthy partition doesn't leave in place of one that no receiver accepts.
+        // Refused partitions count towards the surplus, so that no healthy one leaves if no receiver accepts them.
         long healthy = shares.surplus(self.id())
                 - ranks.values().stream().filter(Rank.REFUSED::equals).count();
         for (OwnedPartition partition : candidates) {

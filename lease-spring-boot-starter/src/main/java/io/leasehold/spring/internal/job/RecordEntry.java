@@ -119,7 +119,10 @@ final class RecordEntry {
         return text == null ? null : JobRecord.parse(text);
     }
 
-    /** To every release, that is a change of the schedule. The times before a change aren't caught up. */
+    /**
+     * Stores {@code cron -} as the record's schedule. Every release treats that as a changed schedule, so none catches up
+     * the times during which the job was switched off.
+     */
     void markDisabled(Lease term) {
         JobRecord found = parse(text(term));
         if (found != null && !found.schedule().equals(DISABLED)) {

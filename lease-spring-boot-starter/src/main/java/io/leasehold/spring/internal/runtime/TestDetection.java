@@ -22,7 +22,7 @@ public final class TestDetection {
         return ClassUtils.isPresent("org.springframework.test.context.TestContext", beans.getBeanClassLoader());
     }
 
-    /** False with a stored state, because such a test is meant to be like production. */
+    /** Whether this is a test whose states are all in memory. A test with a stored state should behave like production. */
     public static boolean isTestInMemory(ConfigurableListableBeanFactory beans) {
         if (!isTest(beans)) {
             return false;
