@@ -51,6 +51,12 @@ public final class ManualScheduler implements TaskScheduler, SchedulingConfigure
         return clock;
     }
 
+    /** Each task keeps its delay, as in a scheduler that waits on the monotonic clock. */
+    public void setClockBack(Duration time) {
+        clock.skip(time.negated());
+        tasks.forEach(task -> task.time = task.time.minus(time));
+    }
+
     public boolean hasTasks() {
         return !tasks.isEmpty();
     }

@@ -42,6 +42,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     private @Nullable Instant reported;
     private boolean warned;
+    private boolean wasAhead;
 
     /** The latest time that has found the method running, until that run ends. */
     private @Nullable Instant skipped;
@@ -79,6 +80,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         try {
             opened = open(current, first);
             warnOfOldRecord(current);
+            warnOfFutureRun();
             synchronized (writing) {
                 if (isIdleIn(current)) {
                     bringForward(early);
@@ -128,6 +130,19 @@ final class JobRecorder implements LeaseJobs.Recorder {
                     current,
                     name);
         }
+    }
+
+    /** Warns if a completed time is far ahead of the clock. It stays completed, because either clock may be the wrong one. */
+    private synchronized void warnOfFutureRun() {
+        boolean isAhead = isStored() && latest().hasCompleted(clock.instant().plus(RecordEntry.MAX_CLOCK_LEAD));
+        if (isAhead && !wasAhead) {
+            LOG.warn(
+                    "The job {} has completed its run for {}, which is more than a day in the future, so it may not run"
+                            + " until after that time. Check the clocks of all instances, and see jobs.md",
+                    name,
+                    latest().completed());
+        }
+        wasAhead = isAhead;
     }
 
     /** Makes an early run the record's next time, so that the next leader can tell if that run was cut off. */
@@ -242,6 +257,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         // The schedule can change while the run's record is being written.
         unwritten |= changed != null && isStored();
         followChange();
+        warnOfFutureRun();
     }
 
     /** Returns whether the run has failed. */

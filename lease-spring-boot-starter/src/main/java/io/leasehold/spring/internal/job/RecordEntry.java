@@ -20,7 +20,7 @@ final class RecordEntry {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     /** A record from further ahead would block the job until then. */
-    private static final Duration MAX_CLOCK_LEAD = Duration.ofDays(1);
+    static final Duration MAX_CLOCK_LEAD = Duration.ofDays(1);
 
     private static final String DISABLED = "cron -";
 
