@@ -64,7 +64,7 @@ final class H2Dialect extends Dialect {
                     LOG,
                     "The lease's database is an H2 file without a server. Only one process can open it, and an instance"
                             + " with a file of its own leads too. Run only one instance, or use a database that all"
-                            + " instances reach. To move a lease in use, follow recovery.md");
+                            + " instances reach. To move a lease in use, follow lease-core/docs/recovery.md");
         } else {
             LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
                     + " A new leader that needs those rows has to wait");
@@ -73,9 +73,10 @@ final class H2Dialect extends Dialect {
 
     /** The connection's URL omits {@code AUTO_SERVER}, but H2 writes that server's address into the lock file. */
     private static boolean hasAutoServer(SqlSession session) throws SQLException {
+        // The path can begin with the name of one of H2's file systems, such as "async:".
+        String path = session.value("select database_path()").replaceFirst("^\\w{2,}:", "");
         try {
-            return Files.readString(Path.of(session.value("select database_path()") + ".lock.db"))
-                    .contains("server=");
+            return Files.readString(Path.of(path + ".lock.db")).contains("server=");
         } catch (IOException | InvalidPathException noLockFile) {
             return false;
         }

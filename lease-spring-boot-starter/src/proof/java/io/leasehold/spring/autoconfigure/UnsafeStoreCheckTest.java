@@ -108,8 +108,10 @@ class UnsafeStoreCheckTest {
         for (String file : List.of("jdbc:h2:%s/a", "jdbc:h2:file:%s/b", "jdbc:h2:%s/c;FILE_LOCK=SOCKET")) {
             assertWarnsOnce(inDatabase(file.formatted(directory)), "an H2 file without a server");
         }
-        assertThat(warnings(inDatabase("jdbc:h2:" + directory.resolve("d") + ";AUTO_SERVER=TRUE")))
-                .isEmpty();
+        for (String file : List.of("jdbc:h2:%s/d", "jdbc:h2:async:%s/f")) {
+            assertThat(warnings(inDatabase(file.formatted(directory) + ";AUTO_SERVER=TRUE")))
+                    .isEmpty();
+        }
         int port = Ports.reserve();
         Server server = Server.createTcpServer("-tcpPort", "" + port, "-ifNotExists", "-baseDir", directory.toString())
                 .start();
