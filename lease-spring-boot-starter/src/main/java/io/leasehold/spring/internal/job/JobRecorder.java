@@ -138,7 +138,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
         if (isAhead && !wasAhead) {
             LOG.warn(
                     "The job {} has completed its run for {}, which is more than a day in the future, so it may not run"
-                            + " until after that time. Check the clocks of all instances, and see jobs.md",
+                            + " until after that time. Check the clocks of all instances, and see"
+                            + " lease-spring-boot-starter/docs/jobs.md",
                     name,
                     latest().completed());
         }
