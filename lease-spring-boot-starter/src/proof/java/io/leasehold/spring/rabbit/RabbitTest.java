@@ -8,6 +8,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.support.LateWork;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
@@ -168,12 +169,14 @@ class RabbitTest extends ListenerContract {
         container.setAutoDeclare(false);
         container.setDeclarationRetries(0);
 
-        leader.context().getBean(AmqpAdmin.class).deleteQueue(destination());
         HealthIndicator health = leader.context().getBean("leaseHealthIndicator", HealthIndicator.class);
-        await().pollInterval(Duration.ofMillis(1)).until(() -> {
-            assertThat(health.health()).extracting("status").isNotEqualTo(Status.DOWN);
-            return leader.listeners().startFailures() > 0;
-        });
+        // Each poll needs this lock.
+        synchronized (leader.context().getBean(ContextLeases.class)) {
+            leader.context().getBean(AmqpAdmin.class).deleteQueue(destination());
+            await().untilAsserted(() ->
+                    assertThat(health.health()).extracting("status").isEqualTo(Status.UNKNOWN));
+        }
+        await().until(() -> leader.listeners().startFailures() > 0);
         handleOneMore(leader);
         assertThat(term.isSurrendering()).isFalse();
     }

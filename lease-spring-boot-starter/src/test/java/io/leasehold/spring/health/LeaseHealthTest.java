@@ -9,6 +9,8 @@ import io.leasehold.TestClock;
 import io.leasehold.file.FileStores;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.support.Application;
@@ -31,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -165,24 +169,31 @@ class LeaseHealthTest {
         try (Replica holder = Replica.start(store, container)) {
             awaitStarted(holder);
             container.stop();
-            await().until(() -> health(holder).getStatus().equals(Status.DOWN));
+            assertThat(health(holder).getStatus()).isEqualTo(Status.DOWN);
             assertThat(health(holder).getDetails())
                     .containsEntry("reason", "listeners do not run")
                     .containsEntry("stopped", List.of("container"));
         }
     }
 
-    /** A RabbitMQ container stops first, and reports the failure of its consumer later. */
     @Test
-    void aStoppedContainerIsUnknownUntilThePollsHaveFoundNoFailure() {
-        try (Replica holder = Replica.start(store, container)) {
+    void aContainerThatHasStoppedWithAFailureIsUnknownBeforeThePollFindsIt() {
+        FakeContainer feed = new FakeContainer("feed");
+        ListenerContainer reporting = new ListenerContainer("feed", feed) {
+            @Override
+            protected @Nullable String failure() {
+                return feed.isRunning() ? null : "the queue is missing";
+            }
+        };
+        ListenerSource source = () -> Stream.of(reporting);
+        try (Replica holder =
+                Replica.start(store, context -> context.registerBean(ListenerSource.class, () -> source))) {
             awaitStarted(holder);
             // Each poll needs this lock.
             synchronized (holder.context().getBean(ContextLeases.class)) {
-                container.stop();
+                feed.stop();
 
                 assertThat(health(holder).getStatus()).isEqualTo(Status.UNKNOWN);
-                assertThat(health(holder).getDetails()).containsEntry("stopped", List.of("container"));
             }
         }
     }

@@ -127,13 +127,20 @@ final class ContainerSupervisor {
         return !isPaused() && !resuming;
     }
 
-    /**
-     * Whether the application has stopped the container, or a stream's event hangs. Only a poll can tell such a stop from
-     * a failure, because a container may stop before it reports the failure.
-     */
+    /** Whether the container has stopped without a failure, so that it isn't retried, or a stream's event hangs. */
     boolean isStalled() {
-        return (state == State.STOPPED && !container.isRunning())
+        // The state is read twice, because this class may start or stop the container while it is being asked.
+        boolean stopped =
+                wasStarted() && !container.isRunning() && container.failure() == null && wasStarted() && isWanted();
+        return (stopped && streak.failure() == null && !streak.isExhausted())
                 || container.stream().anyMatch(StreamLifecycle::hangs);
+    }
+
+    private boolean wasStarted() {
+        return switch (state) {
+            case PAUSED, BACKING_OFF, STARTING, SLOW, HANGING -> false;
+            default -> true;
+        };
     }
 
     boolean hangs() {
@@ -151,7 +158,7 @@ final class ContainerSupervisor {
 
     /** Checks a container that should be running, which may block. Also makes up for a lost signal. */
     synchronized void poll() {
-        boolean wasStarted = state != State.BACKING_OFF && !awaitsStart() && !isPaused();
+        boolean wasStarted = wasStarted();
         proceed();
         if (wasStarted && isWanted() && !isPaused()) {
             check();

@@ -100,7 +100,7 @@ class ContainerSupervisorTest {
     }
 
     @Test
-    void noStepOfARetryCountsAsStalledButALastingStopDoes() {
+    void noStepOfARetryCountsAsStalledButAStopByTheApplicationDoes() {
         List<Boolean> stalled = new ArrayList<>();
         start();
         container.onStart(() -> {
@@ -109,20 +109,17 @@ class ContainerSupervisorTest {
         });
 
         for (Runnable step : List.<Runnable>of(
-                container::stop,
-                () -> pollAfter(1),
                 () -> failure.set("no queue"),
+                container::stop,
                 () -> pollAfter(1),
                 () -> pollAfter(1000),
                 () -> pollAfter(1))) {
             step.run();
             stalled.add(group.isStalled());
         }
-        assertThat(stalled).hasSize(7).containsOnly(false);
+        assertThat(stalled).hasSize(6).containsOnly(false);
 
         container.stop();
-        pollAfter(1);
-        pollAfter(1);
         assertThat(group.isStalled()).isTrue();
     }
 

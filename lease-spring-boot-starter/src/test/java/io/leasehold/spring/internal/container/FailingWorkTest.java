@@ -212,7 +212,6 @@ class FailingWorkTest {
         await().until(() -> lone.health().equals(Status.UNKNOWN));
 
         other.stop();
-        pass(Duration.ofSeconds(3));
 
         assertThat(lone.health()).isEqualTo(Status.DOWN);
     }
