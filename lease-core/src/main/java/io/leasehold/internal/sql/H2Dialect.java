@@ -59,15 +59,16 @@ final class H2Dialect extends Dialect {
                     "The lease's database is H2 in the memory of this process. Other instances don't share it, so each"
                             + " of them can lead, and a restart loses the state. Outside of tests, use a database that all instances"
                             + " reach (spring.datasource.url)");
-        } else if (!url.startsWith("jdbc:h2:tcp:") && !url.startsWith("jdbc:h2:ssl:") && !hasAutoServer(session)) {
-            CheckWarnings.log(
-                    LOG,
-                    "The lease's database is an H2 file without a server. Only one process can open it, and an instance"
-                            + " with a file of its own leads too. Run only one instance, or use a database that all"
+            return;
+        }
+        LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
+                + " A new leader that needs those rows has to wait");
+        if (!url.startsWith("jdbc:h2:tcp:") && !url.startsWith("jdbc:h2:ssl:") && !hasAutoServer(session)) {
+            // Only for the check, because such a file is a safe choice for a single instance.
+            CheckWarnings.add(
+                    "The lease's database is an H2 file without a server. Only one process can open it, and an"
+                            + " instance with a file of its own leads too. Run only one instance, or use a database that all"
                             + " instances reach. To move a lease in use, follow lease-core/docs/recovery.md");
-        } else {
-            LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
-                    + " A new leader that needs those rows has to wait");
         }
     }
 
