@@ -30,7 +30,9 @@ public enum Release {
     /** The first that warns of an SMB share. It writes format 2. */
     SMB_WARNING("f5cc67f"),
     /** The first whose term files have anchors. It writes format 2. */
-    ANCHORS("dad51db");
+    ANCHORS("dad51db"),
+    /** The current release. */
+    CURRENT("f135868");
 
     private final String commit;
 
