@@ -2,6 +2,7 @@ package io.leasehold.bench;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.kubernetes.CountedApiServer;
 import io.leasehold.kubernetes.KubernetesStores;
 import io.leasehold.partition.Partitions;
@@ -92,7 +93,6 @@ final class PartitionsAtRest {
     }
 
     /** What the starter makes for {@code lease.spread}. */
-    @SuppressWarnings("deprecation") // The benchmark also runs on the jars of earlier releases.
     private static Partitions hint(KubernetesStores stores) {
         Partitions partitions = new Partitions(
                 LeaseSettings.builder("spread").build(),
@@ -100,7 +100,7 @@ final class PartitionsAtRest {
                 1,
                 settings -> new Partitions.Stores(stores.lease(settings.name()), stores.state(settings.name())),
                 new Partitions.Handler() {});
-        partitions.useAsHint();
+        PartitionWiring.of(partitions).useAsHint();
         return partitions;
     }
 

@@ -232,12 +232,12 @@ final class PartitionSafetyMutants {
     static List<PartitionMutant> upgrade() {
         return List.of(
                 changed("THE_SWITCH_WAITS_FOR_NOBODY", "Rebalancer.java", "instances.allSupportRecords()", "true"),
-                changed("THE_SWITCH_CANNOT_BE_POSTPONED", "Rebalancer.java", "context.wantsRecords()", "true"),
+                changed("AN_OFFER_WITHOUT_RECORDS_IS_IGNORED", "plan/Instances.java", " && offer.records()", ""),
                 changed(
-                        "POSTPONING_COUNTS_AFTER_THE_SWITCH",
+                        "RECORDS_IN_USE_NEED_AN_OFFER",
                         "Rebalancer.java",
                         "? store.continuesRecords()",
-                        "? context.wantsRecords() && store.continuesRecords()"),
+                        "? store.offersRecords()"),
                 changed("RUNNING_WORK_NEVER_SWITCHES", "plan/TransferPlanner.java", "runs && movesToRecords", "false"),
                 changed(
                         "CHECKPOINTS_ARE_NOT_COPIED",

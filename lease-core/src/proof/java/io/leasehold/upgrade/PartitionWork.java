@@ -21,10 +21,14 @@ final class PartitionWork implements Partitions.Handler {
         this.partitions = Shards.create(client, holder, count, this);
     }
 
-    /** Earlier releases can't postpone records. */
+    /** Only the release can postpone records. */
     void start(boolean postponesRecords) {
         if (postponesRecords) {
-            partitions.postponeRecords();
+            try {
+                Partitions.class.getMethod("postponeRecords").invoke(partitions);
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException(e);
+            }
         }
         partitions.start();
     }

@@ -31,11 +31,8 @@ class CheckpointsTest {
     }
 
     private Partitions start(Partitions.Handler handler, boolean records) {
-        return cluster.start(handler, partitions -> {
-            if (!records) {
-                partitions.postponeRecords();
-            }
-        });
+        cluster.offersRecords = records;
+        return cluster.start(handler);
     }
 
     @ParameterizedTest

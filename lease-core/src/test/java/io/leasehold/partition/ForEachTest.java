@@ -52,7 +52,7 @@ class ForEachTest {
     void theFirstFailureIsThrownAsItIsAfterAllPartitionsWereServed(Throwable failure) {
         Throwable later = new IOException("later");
 
-        assertThatThrownBy(() -> partitions.forEach(failingWith(failure, later, failure)))
+        assertThatThrownBy(() -> partitions.forEach("work", failingWith(failure, later, failure)))
                 .isSameAs(failure)
                 .hasSuppressedException(later);
         assertThat(served).containsExactly(3, 4, 5, 6, 7);
@@ -62,7 +62,7 @@ class ForEachTest {
     void anInterruptBehindAnotherFailureIsNotLost() {
         Throwable first = new IllegalStateException("first");
 
-        Throwable thrown = catchThrowable(() -> partitions.forEach(failingWith(first, new InterruptedException())));
+        Throwable thrown = catchThrowable(() -> partitions.forEach("work", failingWith(first, new InterruptedException())));
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(thrown).isSameAs(first);
@@ -73,7 +73,7 @@ class ForEachTest {
     @MethodSource("failures")
     void onAnExecutorTheFailureIsLogged(Throwable failure) {
         try (LogCapture log = new LogCapture(Partitions.class)) {
-            partitions.forEach(Runnable::run, failingWith(failure));
+            partitions.forEach("work", Runnable::run, failingWith(failure));
 
             assertThat(log.warnings()).anyMatch(line -> line.contains("an action of forEach has failed"));
         }
@@ -89,10 +89,10 @@ class ForEachTest {
             }
             task.run();
         };
-        assertThatThrownBy(() -> partitions.forEach(takesTwo, failingWith())).isSameAs(failure);
+        assertThatThrownBy(() -> partitions.forEach("work", takesTwo, failingWith())).isSameAs(failure);
         served.clear();
 
-        partitions.forEach(Runnable::run, failingWith());
+        partitions.forEach("work", Runnable::run, failingWith());
 
         assertThat(served).containsExactly(2, 3, 4, 5, 6, 7, 0, 1);
     }

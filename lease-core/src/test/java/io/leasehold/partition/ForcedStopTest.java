@@ -34,7 +34,7 @@ class ForcedStopTest {
             MemoryCluster.awaitHeld(partitions, 1);
             Term term = Terms.of(members.get(0).current().orElseThrow());
 
-            partitions.forEach(partition -> {
+            partitions.forEach("work", partition -> {
                 term.drain(SurrenderReason.UNCONFIRMED);
                 assertThat(term.drainLimitPassed()).isFalse();
 

@@ -20,6 +20,8 @@ public final class MemoryCluster implements AutoCloseable {
     private final Map<String, Partitions.Stores> stores = new ConcurrentHashMap<>();
     private final List<Partitions> started = new ArrayList<>();
 
+    volatile boolean offersRecords = true;
+
     Partitions start(Partitions.Handler handler, Consumer<Partitions> settings) {
         Partitions partitions = new Partitions(
                 LeaseSettings.builder("feeds")
@@ -46,7 +48,12 @@ public final class MemoryCluster implements AutoCloseable {
 
     public Partitions.Stores stores(String name) {
         return stores.computeIfAbsent(
-                name, unused -> new Partitions.Stores(MemoryStores.lease(), MemoryStores.state()));
+                name, unused -> new Partitions.Stores(MemoryStores.lease(), newState()));
+    }
+
+    private StateStore newState() {
+        StateStore state = MemoryStores.state();
+        return offersRecords ? state : WithoutRecords.of(state);
     }
 
     void replaceState(String name, StateStore state) {

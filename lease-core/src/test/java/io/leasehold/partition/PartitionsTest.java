@@ -115,7 +115,7 @@ class PartitionsTest {
         second.awaitHeld(COUNT / 2);
         first.awaitHeld(COUNT / 2);
         assertThat(first.worksOn).doesNotContainAnyElementsOf(second.worksOn);
-        second.partitions.forEach(
+        second.partitions.forEach("work", 
                 partition -> assertThat(partition.state().get("position")).contains("at " + partition.number()));
         Partition moved = old.get(second.partitions.held().get(0).number());
         assertThat(moved.isHeld()).isFalse();
@@ -129,7 +129,7 @@ class PartitionsTest {
         second.partitions.close();
         assertThat(second.worksOn).isEmpty();
         first.awaitHeld(COUNT);
-        first.partitions.forEach(
+        first.partitions.forEach("work", 
                 partition -> assertThat(partition.state().get("position")).contains("at " + partition.number()));
     }
 
@@ -155,7 +155,7 @@ class PartitionsTest {
         Instance instance = new Instance().start();
         instance.awaitHeld(COUNT);
         Set<Integer> done = new TreeSet<>();
-        assertThatThrownBy(() -> instance.partitions.forEach(partition -> {
+        assertThatThrownBy(() -> instance.partitions.forEach("work", partition -> {
                     if (partition.number() < 2) {
                         throw new IllegalStateException("failed for " + partition.number());
                     }
@@ -198,7 +198,7 @@ class PartitionsTest {
         instance.start().awaitHeld(COUNT);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         CompletableFuture<Void> action = CompletableFuture.runAsync(
-                () -> instance.partitions.forEach(partition -> answer.join()), Workers.SHARED);
+                () -> instance.partitions.forEach("work", partition -> answer.join()), Workers.SHARED);
         await().until(() -> answer.getNumberOfDependents() > 0);
         leases.get(0).stepDown();
         time.advanceUntil(SHORT.dividedBy(50), () -> instance.partitions.held().size() == COUNT - 1);
@@ -214,7 +214,7 @@ class PartitionsTest {
         instance.partitions.prepareLeases(leases::add);
         instance.start().awaitHeld(COUNT);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        Workers.SHARED.execute(() -> instance.partitions.forEach(partition -> answer.join()));
+        Workers.SHARED.execute(() -> instance.partitions.forEach("work", partition -> answer.join()));
         await().until(() -> answer.getNumberOfDependents() > 0);
         try {
             leases.forEach(LeaderLease::stepDown);

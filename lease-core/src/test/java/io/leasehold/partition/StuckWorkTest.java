@@ -3,6 +3,7 @@ package io.leasehold.partition;
 import static io.leasehold.partition.MemoryCluster.COUNT;
 import static io.leasehold.partition.MemoryCluster.LONG;
 import static io.leasehold.partition.MemoryCluster.awaitHeld;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -16,6 +17,7 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -138,7 +140,7 @@ class StuckWorkTest {
     void anActionThatHangsIsReportedAndItsPartitionStays() {
         Partitions first = startAlone(new Partitions.Handler() {});
         CompletableFuture<Void> action =
-                CompletableFuture.runAsync(() -> first.forEach(this::hangIfStuck), Workers.SHARED);
+                CompletableFuture.runAsync(() -> first.forEach("work", this::hangIfStuck), Workers.SHARED);
         awaitProblem(first, Kind.ACTION_HANGS);
 
         Partitions second = cluster.start();
@@ -154,7 +156,7 @@ class StuckWorkTest {
         Partitions first = cluster.start();
         awaitHeld(first, COUNT);
         Partition stuck = first.held().get(STUCK);
-        first.forEach(Workers.SHARED, this::hangIfStuck);
+        first.forEach("work", Workers.SHARED, this::hangIfStuck);
         await().until(() -> release.getNumberOfDependents() > 0);
 
         Partitions second = cluster.start();
@@ -173,7 +175,7 @@ class StuckWorkTest {
         AtomicIntegerArray runs = new AtomicIntegerArray(COUNT);
 
         await().atMost(LONG).until(() -> {
-            partitions.forEach(Workers.SHARED, partition -> {
+            partitions.forEach("work", Workers.SHARED, partition -> {
                 runs.incrementAndGet(partition.number());
                 hangIfStuck(partition);
                 throw new IllegalStateException("logged");
@@ -193,8 +195,8 @@ class StuckWorkTest {
         List<String> runs = new ArrayList<>();
 
         for (int call = 0; call < 2; call++) {
-            partitions.forEach(queue::add, partition -> runs.add("send"));
-            partitions.forEach(queue::add, partition -> runs.add("clean"));
+            partitions.forEach("send", queue::add, partition -> runs.add("send"));
+            partitions.forEach("clean", queue::add, partition -> runs.add("clean"));
         }
         queue.forEach(Runnable::run);
 
@@ -208,7 +210,7 @@ class StuckWorkTest {
         List<Runnable> queue = new ArrayList<>();
         List<Partition> polled = new ArrayList<>();
         List<Partition> cleaned = new ArrayList<>();
-        List<Consumer<Partition>> jobs = List.of(polled::add, cleaned::add);
+        Map<String, Consumer<Partition>> jobs = Map.of("poll", polled::add, "clean", cleaned::add);
         Executor limited = task -> {
             if (queue.size() == 2) {
                 throw new RejectedExecutionException();
@@ -217,8 +219,8 @@ class StuckWorkTest {
         };
 
         for (int call = 0; call < COUNT / 2; call++) {
-            for (Consumer<Partition> job : jobs) {
-                assertThatThrownBy(() -> partitions.forEach(limited, job))
+            for (String job : List.of("poll", "clean")) {
+                assertThatThrownBy(() -> partitions.forEach(job, limited, requireNonNull(jobs.get(job))))
                         .isInstanceOf(RejectedExecutionException.class);
                 queue.forEach(Runnable::run);
                 queue.clear();
@@ -249,7 +251,7 @@ class StuckWorkTest {
         List<Runnable> queue = new ArrayList<>();
         List<Partition> done = new ArrayList<>();
 
-        partitions.forEach(queue::add, done::add);
+        partitions.forEach("work", queue::add, done::add);
         partitions.close();
         queue.forEach(Runnable::run);
 

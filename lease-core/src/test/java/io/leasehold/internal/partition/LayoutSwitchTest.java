@@ -95,12 +95,11 @@ class LayoutSwitchTest {
     }
 
     @Test
-    void aLeaseThatALateOldInstanceHasTakenIsReportedAndGetsNothing() {
+    void thePartitionsOfALeaseThatALateOldInstanceHasTakenCountAsFree() {
         upgrade();
         SimulatedInstance first = world.instances.get(0);
         SimulatedInstance second = world.join(1);
         world.rounds(ENOUGH);
-        int lease = second.terms.get(0).member();
         SimulatedInstance late = world.joinOld();
         world.rounds(2);
 
@@ -109,7 +108,6 @@ class LayoutSwitchTest {
         world.round();
         first.frozen = false;
         world.rounds(ENOUGH);
-        assertThat(first.rebalancer.overview().unsupported()).containsExactly(lease);
         assertThat(first.rebalancer.overview().free()).isEqualTo(4);
         late.close();
         world.rounds(ENOUGH);
@@ -130,10 +128,10 @@ class LayoutSwitchTest {
     }
 
     @Test
-    void oneInstanceCanPostponeTheSwitchSoThatARollbackWorks() {
-        world.wantsRecords = false;
+    void theSwitchWaitsForAnInstanceThatPostponesIt() {
+        world.postponesRecords = true;
         upgrade();
-        world.wantsRecords = true;
+        world.postponesRecords = false;
         world.join(1);
         world.rounds(ENOUGH);
 
@@ -150,7 +148,7 @@ class LayoutSwitchTest {
     void postponingHasNoEffectAfterTheSwitch() {
         upgrade();
 
-        world.wantsRecords = false;
+        world.postponesRecords = true;
         world.join(1);
         world.rounds(ENOUGH);
 

@@ -39,6 +39,9 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     /** By the name of a partition, what its record calls if it can't be written. */
     final Map<String, Consumer<SurrenderReason>> surrenders = new HashMap<>();
 
+    /** Stands for {@code lease.partition-records=false} of the previous release, which only delays the switch. */
+    private final boolean postponesRecords;
+
     private final World world;
     private final Set<Integer> contendsFor = new TreeSet<>();
     private final List<Runnable> tasks = new ArrayList<>();
@@ -66,13 +69,13 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     SimulatedInstance(World world, String id, int weight, boolean isOld) {
         this.world = world;
         this.isOld = isOld;
+        this.postponesRecords = world.postponesRecords;
         RunningCalls calls = new RunningCalls("test", () -> world.nowNs);
         calls.setLimit(Duration.ofNanos(World.TTL * World.ROUND_NS));
         PartitionContext context = new PartitionContext(
                 "test",
                 world.partitions,
                 false,
-                world.wantsRecords,
                 World.INTERVAL * World.ROUND_NS,
                 World.TTL * World.ROUND_NS,
                 calls,
@@ -294,6 +297,11 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
 
     @Override
     public boolean offersRecords() {
+        return continuesRecords() && !postponesRecords;
+    }
+
+    @Override
+    public boolean continuesRecords() {
         return world.offersRecords && !isOld && !lacksRecords;
     }
 

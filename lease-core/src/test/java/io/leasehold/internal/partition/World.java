@@ -48,7 +48,7 @@ final class World {
     /** The settings of the instances that join from now on. */
     int partitions;
 
-    boolean wantsRecords = true;
+    boolean postponesRecords;
     boolean oldStoresCount = true;
 
     /** How often work has begun. */

@@ -3,12 +3,12 @@ package io.leasehold.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.internal.partition.PartitionWiring;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Programs that call the starter's wiring themselves keep working. */
-@SuppressWarnings("deprecation")
-class DeprecatedWiringTest {
+/** The wiring for the starter's list of instances and for {@code lease.spread}. */
+class NotesAndHintsTest {
     private final MemoryCluster cluster = new MemoryCluster();
 
     @AfterEach
@@ -18,15 +18,15 @@ class DeprecatedWiringTest {
 
     @Test
     void anotherInstanceReadsTheNote() {
-        cluster.start(new Partitions.Handler() {}, first -> first.tellOthers(() -> "ready"));
+        cluster.start(new Partitions.Handler() {}, first -> PartitionWiring.of(first).publishNote(() -> "ready"));
         Partitions second = cluster.start();
 
-        await().untilAsserted(() -> assertThat(second.notes()).containsValue("ready"));
+        await().untilAsserted(() -> assertThat(PartitionWiring.of(second).overview().notes()).containsValue("ready"));
     }
 
     @Test
     void aHintStoresNoCountThatOthersWouldHaveToMatch() {
-        Partitions hint = cluster.start(new Partitions.Handler() {}, Partitions::useAsHint);
+        Partitions hint = cluster.start(new Partitions.Handler() {}, own -> PartitionWiring.of(own).useAsHint());
         MemoryCluster.awaitHeld(hint, MemoryCluster.COUNT);
 
         assertThat(cluster.stores(hint.name() + "-0").state().snapshot()).containsEntry("partitions", "0");
