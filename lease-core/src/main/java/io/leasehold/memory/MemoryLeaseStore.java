@@ -15,13 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Stores a lease in memory. Only contenders that use the same store object compete, so it guarantees nothing across
  * processes. Thread-safe.
  */
-public final class MemoryLeaseStore extends ConditionalLeaseStore {
+final class MemoryLeaseStore extends ConditionalLeaseStore {
     private final String leaseId = UUID.randomUUID().toString();
     private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
     private LeaseSnapshot current = LeaseSnapshot.empty(leaseId);
-
-    /** Creates an empty store, as {@link MemoryStores#lease()} does. */
-    public MemoryLeaseStore() {}
 
     @Override
     public synchronized LeaseSnapshot read() {

@@ -13,12 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Stores the fenced state in memory. Contenders share the state by using the same store object. The state is lost when
  * the process ends. Thread-safe.
  */
-public final class MemoryStateStore extends ConditionalStateStore {
+final class MemoryStateStore extends ConditionalStateStore {
     private final Map<Integer, StateStore> partitions = new ConcurrentHashMap<>();
     private @Nullable StateRecord current;
-
-    /** Creates an empty store, as {@link MemoryStores#state()} does. */
-    public MemoryStateStore() {}
 
     @Override
     protected synchronized @Nullable StateRecord read() {

@@ -11,42 +11,39 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Records the missing fixtures by running the released jars. It is not part of the build. For a new release, add it to
- * {@link Release}, {@link Fixture#RELEASES} and {@code .ci/build-releases}, run that script, and then:
+ * Records the missing fixtures by running the jar of the last release. It is not part of the build. For a new release, set
+ * its commit in {@link Release} and {@code .ci/build-releases}, add it to {@link Fixture#RELEASES}, run that script, and
+ * then:
  *
  * <pre>mvn test -pl lease-core -Pproof -Dtest=FixtureRecorder</pre>
  */
 class FixtureRecorder {
 
-    @ParameterizedTest
-    @EnumSource
-    void recordMissingFixtures(Release release, @TempDir Path directory) throws Exception {
-        try (ReleaseProcess first = ReleaseProcess.of(release);
-                ReleaseProcess second = ReleaseProcess.of(release)) {
-            for (String store : Storages.of(release)) {
-                Path file = Path.of("src/test/resources" + Fixture.resource(release.commit(), store));
+    @Test
+    void recordMissingFixtures(@TempDir Path directory) throws Exception {
+        try (ReleaseProcess first = ReleaseProcess.release();
+                ReleaseProcess second = ReleaseProcess.release()) {
+            for (String store : Storages.ALL) {
+                Path file = Path.of("src/test/resources" + Fixture.resource(Release.commit(), store));
                 if (Files.exists(file)) {
                     continue;
                 }
                 try (Storage storage = Storages.create(store, directory)) {
                     Map<String, String> contents = new TreeMap<>();
                     if (storage instanceof DatabaseStorage database) {
-                        String schema = schema(release, store);
+                        String schema = schema(store);
                         database.execute(schema);
                         contents.put("schema", schema);
                     }
                     first.connect(storage, directory.resolve("journal"));
                     second.connect(storage, directory.resolve("journal"));
                     lead(first, second);
-                    if (release != Release.FORMAT_1) {
-                        share(first, second);
-                    }
+                    share(first, second);
                     if (storage instanceof MongoStorage) {
                         leaveCheckpointInFence(first);
                     }
@@ -57,15 +54,14 @@ class FixtureRecorder {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(from = "TYPED_CHECKPOINTS")
-    void recordMissingTypedCheckpoints(Release release, @TempDir Path directory) throws Exception {
-        Path file = Path.of("src/test/resources" + Fixture.resource(release.commit(), TypedValues.FIXTURE));
+    @Test
+    void recordMissingTypedCheckpoints(@TempDir Path directory) throws Exception {
+        Path file = Path.of("src/test/resources" + Fixture.resource(Release.commit(), TypedValues.FIXTURE));
         if (Files.exists(file)) {
             return;
         }
         try (Storage storage = Storages.create("file", directory);
-                ReleaseProcess process = ReleaseProcess.of(release)) {
+                ReleaseProcess process = ReleaseProcess.release()) {
             process.connect(storage, directory.resolve("journal"));
             process.ask("start", "PT1H");
             process.awaitLeadership();
@@ -109,8 +105,8 @@ class FixtureRecorder {
         process.ask("stop");
     }
 
-    private static String schema(Release release, String platform) throws IOException {
-        try (var jar = FileSystems.newFileSystem(release.coreJar())) {
+    private static String schema(String platform) throws IOException {
+        try (var jar = FileSystems.newFileSystem(Release.coreJar())) {
             return Files.readString(jar.getPath("io/leasehold/jdbc/schema-" + platform + ".sql"))
                     .replaceAll(" *--.*\n", "");
         }

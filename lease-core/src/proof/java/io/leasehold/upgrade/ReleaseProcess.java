@@ -58,8 +58,8 @@ final class ReleaseProcess implements AutoCloseable {
         answers = process.inputReader(UTF_8);
     }
 
-    static ReleaseProcess of(Release release) throws Exception {
-        return new ReleaseProcess(release.commit(), release.coreJar());
+    static ReleaseProcess release() throws Exception {
+        return new ReleaseProcess(Release.commit(), Release.coreJar());
     }
 
     static ReleaseProcess current() throws Exception {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An application that runs on the jar of any release. It reads one command from each line of its input, and answers with one
+ * An application that runs on the current build and on the last release. It reads one command from each line of its input, and answers with one
  * line. Both are JSON. It appends the begin and the end of each term to a journal that all processes share.
  */
 final class ReleaseProgram implements LeaseListener {
@@ -44,7 +44,7 @@ final class ReleaseProgram implements LeaseListener {
     private ReleaseProgram(String holder, String address, Path journal) {
         this.holder = holder;
         this.journal = journal;
-        this.client = holder.equals(Fixture.FORMAT_1) ? new Format1Client(address) : new StoreClient(address);
+        this.client = new StoreClient(address);
     }
 
     public static void main(String[] arguments) throws IOException {
@@ -140,22 +140,13 @@ final class ReleaseProgram implements LeaseListener {
     }
 
     /** A commit of the last term that had passed the leader's own checks before a pause. Only the store can refuse it. */
-    private void writeLate() throws ReflectiveOperationException {
-        Map<String, String> entries = Map.of("late", "write");
-        if (client instanceof Format1Client) {
-            StateSession.class.getMethod("write", Map.class).invoke(session, entries);
-        } else {
-            requireNonNull(session).write(before -> entries);
-        }
+    private void writeLate() {
+        requireNonNull(session).write(before -> Map.of("late", "write"));
     }
 
     private <T> T observed(Class<T> type, T store) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("rehearse")) {
-                        // Saves hundreds of calls that change nothing.
-                        return null;
-                    }
                     if (method.getName().equals("read")) {
                         polls.incrementAndGet();
                     }

@@ -23,16 +23,16 @@ class ServerFixturesTest extends FixturesContract {
         return Storages.create(store, directory);
     }
 
-    static Stream<Release> releasesWithRecords() {
-        return Release.RECORDS.andLater();
+    static Stream<String> releasesWithMongo() {
+        return Fixture.RELEASES.stream().filter(release -> Fixture.hasStore(release, "mongodb"));
     }
 
     @ParameterizedTest
-    @MethodSource("releasesWithRecords")
-    void aCheckpointThatIsStillInAFenceDocumentIsFound(Release release) throws Exception {
+    @MethodSource("releasesWithMongo")
+    void aCheckpointThatIsStillInAFenceDocumentIsFound(String release) throws Exception {
         try (Storage storage = new MongoStorage();
                 StoreClient client = new StoreClient(storage.address())) {
-            Map<String, String> documents = Fixture.read(release.commit(), "mongodb");
+            Map<String, String> documents = Fixture.read(release, "mongodb");
             assertThat(documents.get("leasehold states/invoices")).doesNotContain("last");
             storage.load(documents);
 
@@ -42,7 +42,7 @@ class ServerFixturesTest extends FixturesContract {
     }
 
     @Test
-    void everyReleaseHasFixtures() {
-        assertThat(Release.values()).extracting(Release::commit).isEqualTo(Fixture.RELEASES);
+    void theLastReleaseHasFixtures() {
+        assertThat(Fixture.RELEASES).endsWith(Release.commit());
     }
 }

@@ -1,6 +1,5 @@
 package io.leasehold.upgrade;
 
-import io.leasehold.Release;
 import io.leasehold.jdbc.MariaServer;
 import io.leasehold.jdbc.MysqlServer;
 import io.leasehold.jdbc.PostgresServer;
@@ -15,19 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates empty storage that other processes can reach. */
 final class Storages {
-    private static final List<String> ALL =
+    static final List<String> ALL =
             List.of("file", "h2", "postgresql", "mariadb", "redis", "kubernetes", "mongodb", "s3");
 
     private static @Nullable Server h2;
 
     private Storages() {}
-
-    /** The stores that a release has. */
-    static List<String> of(Release release) {
-        return ALL.stream()
-                .filter(store -> Fixture.hasStore(release.commit(), store))
-                .toList();
-    }
 
     static Storage create(String store, Path directory) throws IOException, SQLException {
         return switch (store) {

@@ -65,7 +65,7 @@ class OtherUserTest {
         StoreProcess.Result result = asOther(lease, false);
         assertThat(result.status()).isNotZero();
         assertThat(result.output())
-                .contains("io.leasehold.store.UnsuitableStoreException")
+                .contains("io.leasehold.store.LeaseConfigurationException")
                 .contains(lease + " cannot be used by user")
                 .contains(denied + " denies access")
                 .contains("option group-access");
@@ -113,7 +113,7 @@ class OtherUserTest {
         Path missing = path.resolve("lease");
         mode(path, "rwxr-xr-x");
         assertThat(asOther(missing, false).output())
-                .contains("io.leasehold.store.UnsuitableStoreException", missing + " cannot be created by user")
+                .contains("io.leasehold.store.LeaseConfigurationException", missing + " cannot be created by user")
                 .contains(path + " denies access", "For a new lease, give this user write permission there");
     }
 

@@ -62,7 +62,8 @@ class ForEachTest {
     void anInterruptBehindAnotherFailureIsNotLost() {
         Throwable first = new IllegalStateException("first");
 
-        Throwable thrown = catchThrowable(() -> partitions.forEach("work", failingWith(first, new InterruptedException())));
+        Throwable thrown =
+                catchThrowable(() -> partitions.forEach("work", failingWith(first, new InterruptedException())));
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(thrown).isSameAs(first);
@@ -89,7 +90,8 @@ class ForEachTest {
             }
             task.run();
         };
-        assertThatThrownBy(() -> partitions.forEach("work", takesTwo, failingWith())).isSameAs(failure);
+        assertThatThrownBy(() -> partitions.forEach("work", takesTwo, failingWith()))
+                .isSameAs(failure);
         served.clear();
 
         partitions.forEach("work", Runnable::run, failingWith());

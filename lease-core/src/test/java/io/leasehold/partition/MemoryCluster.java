@@ -47,8 +47,7 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     public Partitions.Stores stores(String name) {
-        return stores.computeIfAbsent(
-                name, unused -> new Partitions.Stores(MemoryStores.lease(), newState()));
+        return stores.computeIfAbsent(name, unused -> new Partitions.Stores(MemoryStores.lease(), newState()));
     }
 
     private StateStore newState() {

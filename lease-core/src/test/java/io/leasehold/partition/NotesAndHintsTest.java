@@ -18,15 +18,18 @@ class NotesAndHintsTest {
 
     @Test
     void anotherInstanceReadsTheNote() {
-        cluster.start(new Partitions.Handler() {}, first -> PartitionWiring.of(first).publishNote(() -> "ready"));
+        cluster.start(
+                new Partitions.Handler() {}, first -> PartitionWiring.of(first).publishNote(() -> "ready"));
         Partitions second = cluster.start();
 
-        await().untilAsserted(() -> assertThat(PartitionWiring.of(second).overview().notes()).containsValue("ready"));
+        await().untilAsserted(() ->
+                assertThat(PartitionWiring.of(second).overview().notes()).containsValue("ready"));
     }
 
     @Test
     void aHintStoresNoCountThatOthersWouldHaveToMatch() {
-        Partitions hint = cluster.start(new Partitions.Handler() {}, own -> PartitionWiring.of(own).useAsHint());
+        Partitions hint = cluster.start(
+                new Partitions.Handler() {}, own -> PartitionWiring.of(own).useAsHint());
         MemoryCluster.awaitHeld(hint, MemoryCluster.COUNT);
 
         assertThat(cluster.stores(hint.name() + "-0").state().snapshot()).containsEntry("partitions", "0");

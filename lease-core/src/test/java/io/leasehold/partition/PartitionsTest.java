@@ -115,7 +115,8 @@ class PartitionsTest {
         second.awaitHeld(COUNT / 2);
         first.awaitHeld(COUNT / 2);
         assertThat(first.worksOn).doesNotContainAnyElementsOf(second.worksOn);
-        second.partitions.forEach("work", 
+        second.partitions.forEach(
+                "work",
                 partition -> assertThat(partition.state().get("position")).contains("at " + partition.number()));
         Partition moved = old.get(second.partitions.held().get(0).number());
         assertThat(moved.isHeld()).isFalse();
@@ -129,7 +130,8 @@ class PartitionsTest {
         second.partitions.close();
         assertThat(second.worksOn).isEmpty();
         first.awaitHeld(COUNT);
-        first.partitions.forEach("work", 
+        first.partitions.forEach(
+                "work",
                 partition -> assertThat(partition.state().get("position")).contains("at " + partition.number()));
     }
 

@@ -76,20 +76,6 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
-    void aRehearsalChangesNothing() {
-        b.rehearse();
-        assertThat(a.head()).isEqualTo(StateHead.NONE);
-        StateSession session = a.open(1, "a", LEASE);
-        session.write(Map.of("orders", "17"));
-        StateHead head = a.head();
-        b.rehearse();
-        assertThat(a.head()).isEqualTo(head);
-        session.write(Map.of("orders", "18"));
-        assertThat(b.snapshot()).containsExactly(Map.entry("orders", "18"));
-    }
-
-    @Test
     void aCommitIsReadByAnyoneAndByTheNextEpoch() {
         a.open(1, "a", LEASE).write(Map.of("orders", "17", "bills", "4"));
         assertThat(b.snapshot()).isEqualTo(Map.of("orders", "17", "bills", "4"));

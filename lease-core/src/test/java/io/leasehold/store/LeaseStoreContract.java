@@ -63,18 +63,6 @@ public abstract class LeaseStoreContract {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
-    void aRehearsalChangesNothing() throws Exception {
-        LeaseSnapshot empty = b.read();
-        b.rehearse();
-        assertThat(a.read()).isEqualTo(empty);
-        held(a, claim("a", 1));
-        LeaseSnapshot held = a.read();
-        b.rehearse();
-        assertThat(a.read()).isEqualTo(held);
-    }
-
-    @Test
     void theFirstClaimIsConfirmedAndOthersReadIt() throws Exception {
         LeaseRecord record = held(a, claim("a", 1));
         LeaseSnapshot found = b.read();

@@ -31,8 +31,8 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Opens the stores at the address of a {@link Storage}. Also runs on the jars of earlier releases. */
-class StoreClient implements AutoCloseable {
+/** Opens the stores at the address of a {@link Storage}. Also runs on the jar of the last release. */
+final class StoreClient implements AutoCloseable {
     static final String NAMESPACE = "upgrade";
     static final String COLLECTION = "leasehold";
     static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -100,7 +100,7 @@ class StoreClient implements AutoCloseable {
         return redis;
     }
 
-    final synchronized MongoClient mongo() {
+    synchronized MongoClient mongo() {
         if (mongo == null || !resources.contains(mongo)) {
             mongo = own(MongoClients.create(address));
         }
@@ -122,14 +122,14 @@ class StoreClient implements AutoCloseable {
         return s3;
     }
 
-    final DataSource pool() {
+    DataSource pool() {
         HikariDataSource pool = own(new HikariDataSource());
         pool.setJdbcUrl(address);
         pool.setMinimumIdle(0);
         return pool;
     }
 
-    final KubernetesClient kubernetes() {
+    private KubernetesClient kubernetes() {
         Config config = Config.empty();
         config.setMasterUrl(address);
         config.setHttp2Disable(true);
@@ -137,13 +137,13 @@ class StoreClient implements AutoCloseable {
     }
 
     /** Closes the resource with this client, before the earlier ones. */
-    final <T extends AutoCloseable> T own(T resource) {
+    <T extends AutoCloseable> T own(T resource) {
         resources.add(0, resource);
         return resource;
     }
 
     @Override
-    public final void close() {
+    public void close() {
         while (!resources.isEmpty()) {
             try {
                 resources.remove(0).close();

@@ -19,13 +19,7 @@ class FirstClaimTest {
     @Test
     void theRealStoreSeesOnlyTheClaimAtStartup() {
         List<String> calls = new CopyOnWriteArrayList<>();
-        HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease()) {
-            @Override
-            @SuppressWarnings("deprecation")
-            public void rehearse() {
-                calls.add("rehearse");
-            }
-        };
+        HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease());
         store.beforeWrite = () -> calls.add("write");
         ThreadPoolExecutor workers = (ThreadPoolExecutor) Executors.newCachedThreadPool();
         try (LeaderLease lease = new LeaderLease(LeaseSettings.builder("orders").build(), store, null)) {
