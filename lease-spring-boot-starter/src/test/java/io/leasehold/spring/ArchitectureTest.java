@@ -115,7 +115,7 @@ class ArchitectureTest {
             .resideInAPackage("..spring.transaction")
             .should()
             .dependOnClassesThat()
-            .haveNameMatching(".*\\.(LeaderOnlyPostProcessor|internal\\.leaderonly\\..*)")
+            .haveNameMatching(".*\\.internal\\.(wiring|leaderonly)\\..*")
             .because("LeaderContext has the work that a thread is doing");
 
     @ArchTest
@@ -201,7 +201,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyItsPackageAndItsStoresKnowRedis = onlyKnows(
-            "redis|Guarded(Redis|Stream)MessageListenerContainer|autoconfigure\\.(LeaseRedis|internal\\.redis\\.)",
+            "redis|autoconfigure\\.(LeaseRedis|internal\\.redis\\.)",
             "org.springframework.data.redis..",
             "io.lettuce..",
             "io.leasehold.redis..");

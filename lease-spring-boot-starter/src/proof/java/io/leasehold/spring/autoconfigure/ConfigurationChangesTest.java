@@ -341,7 +341,7 @@ class ConfigurationChangesTest {
                 .filter(lease -> lease.isHeld() && !lease.settings().name().equals("reports"))
                 .forEach(lease -> states.add(lease.state()));
         instance.getBeanProvider(Partitions.class)
-                .forEach(partitions -> partitions.forEach(partition -> states.add(partition.state())));
+                .forEach(partitions -> partitions.forEach("work", partition -> states.add(partition.state())));
         return states;
     }
 

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -25,8 +24,8 @@ import org.springframework.util.function.ThrowingFunction;
 
 /** The classes and resources of both modules, by their paths in the jars. */
 record Build(Map<String, byte[]> files) {
-    static Build of(Release release) throws IOException {
-        return read(List.of(release.coreJar(), release.starterJar()));
+    static Build release() throws IOException {
+        return read(List.of(Release.coreJar(), Release.starterJar()));
     }
 
     static Build current() throws IOException {
@@ -63,32 +62,6 @@ record Build(Map<String, byte[]> files) {
         return new Build(files);
     }
 
-    /** The contents of a file, or an empty string if it is missing. */
-    String text(String file) {
-        return new String(files.getOrDefault(file, new byte[0]), StandardCharsets.ISO_8859_1);
-    }
-
-    /** Whether a class or a resource has the text. */
-    boolean mentions(String text) {
-        return files.keySet().stream().anyMatch(file -> text(file).contains(text));
-    }
-
-    /** Simulates a careless rename in all files. Only the last character changes, so class files stay valid. */
-    Build renaming(String... names) {
-        Map<String, byte[]> changed = new TreeMap<>();
-        for (String file : files.keySet()) {
-            String path = file;
-            String contents = text(file);
-            for (String name : names) {
-                String renamed = name.substring(0, name.length() - 1) + "x";
-                path = path.replace(name, renamed);
-                contents = contents.replace(name, renamed);
-            }
-            changed.put(path, contents.getBytes(StandardCharsets.ISO_8859_1));
-        }
-        return new Build(changed);
-    }
-
     /** Adds {@link OrderApplication}, which then links against this build. */
     Build withApplication() throws IOException {
         Map<String, byte[]> all = new TreeMap<>(files);
@@ -97,11 +70,6 @@ record Build(Map<String, byte[]> files) {
             all.put(file, new ClassPathResource(file, type.getClassLoader()).getContentAsByteArray());
         }
         return new Build(all);
-    }
-
-    /** Whether the build has jobs and streams. */
-    boolean runsApplication() {
-        return files.containsKey("io/leasehold/spring/LeaderStream.class");
     }
 
     /** Calls a function with a class loader for this build, which is also the thread's. */

@@ -8,47 +8,44 @@ import io.leasehold.Release;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.upgrade.FileStorage;
 import io.leasehold.upgrade.Fixture;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Job records and stream positions pass between a release and this build. The release has led until 02:10 on the first day. */
-@ParameterizedClass
-@MethodSource("releases")
+/** This build continues from all recorded job records and stream positions, and the release continues from this build's.
+ * The recording ends at 02:10 on the first day. */
 class JobRecordsTest {
     static final String FIXTURE = "jobs";
-
-    private final Release release;
 
     @TempDir
     Path directory;
 
-    JobRecordsTest(Release release) {
-        this.release = release;
-    }
-
-    static Stream<Release> releases() {
-        return Release.RECORDS.andLaterInThisRun();
+    /** The commits of all previews and releases that have recorded this fixture. */
+    static Stream<String> recorded() throws IOException {
+        return JobFixtureRecorder.commitsWith(FIXTURE);
     }
 
     /** Only a clock that is behind could repeat the job without {@code catchUp}. */
-    @Test
-    void aCompletedRunIsNotRepeatedButAFailedOneIs() throws Exception {
-        loadFixture();
+    @ParameterizedTest
+    @MethodSource("recorded")
+    void aCompletedRunIsNotRepeatedButAFailedOneIs(String commit) throws Exception {
+        loadFixture(commit);
 
         assertThat(lead(Build.current(), directory, "01 01:59", "01 05:00"))
                 .containsExactly("event 2", "failing " + at("01 02:00"));
     }
 
-    @Test
-    void aMissedRunIsCaughtUp() throws Exception {
-        loadFixture();
+    @ParameterizedTest
+    @MethodSource("recorded")
+    void aMissedRunIsCaughtUp(String commit) throws Exception {
+        loadFixture(commit);
 
         assertThat(lead(Build.current(), directory, "02 05:00", "02 05:10"))
                 .containsExactlyInAnyOrderElementsOf(caughtUp("event 2", "02 02:00"));
@@ -56,22 +53,22 @@ class JobRecordsTest {
 
     @Test
     void theReleaseContinuesAfterThisBuild() throws Exception {
-        loadFixture();
+        loadFixture(Release.commit());
         assertThat(lead(Build.current(), directory, "02 01:00", "02 02:10")).hasSize(5);
 
-        assertThat(lead(Build.of(release), directory, "02 01:59", "02 05:00"))
+        assertThat(lead(Build.release(), directory, "02 01:59", "02 05:00"))
                 .containsExactly("event 3", "failing " + at("02 02:00"));
-        assertThat(lead(Build.of(release), directory, "03 05:00", "03 05:10"))
+        assertThat(lead(Build.release(), directory, "03 05:00", "03 05:10"))
                 .containsExactlyInAnyOrderElementsOf(caughtUp("event 4", "03 02:00"));
     }
 
     @Test
     @Tag("full")
     void theReleaseDoesNotCatchUpATimeThatThisBuildHadSwitchedOff() throws Exception {
-        loadFixture();
+        loadFixture(Release.commit());
         lead(Build.current(), directory, "02 01:00", "02 02:10", "-");
 
-        assertThat(lead(Build.of(release), directory, "02 03:00", "03 02:00"))
+        assertThat(lead(Build.release(), directory, "02 03:00", "03 02:00"))
                 .filteredOn(run -> run.startsWith("cron"))
                 .containsExactly("cron " + at("03 02:00"));
     }
@@ -80,8 +77,8 @@ class JobRecordsTest {
         return List.of(event, "cron " + at(time), "rate " + at(time), "failing " + at(time));
     }
 
-    private void loadFixture() throws Exception {
-        new FileStorage(leases(directory)).load(Fixture.read(release.commit(), FIXTURE));
+    private void loadFixture(String commit) throws Exception {
+        new FileStorage(leases(directory)).load(Fixture.read(commit, FIXTURE));
     }
 
     static Path leases(Path directory) {

@@ -5,18 +5,16 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.Release;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.upgrade.FileStorage;
 import io.leasehold.upgrade.Fixture;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,26 +25,20 @@ import org.springframework.scheduling.TaskScheduler;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.function.ThrowingConsumer;
 
-/** Pauses and requested runs pass between a release and this build. */
+/** All recorded pauses and requested runs still apply, and they pass between the release and this build. */
 @NullMarked
-@ParameterizedClass
-@MethodSource("releases")
 class PausesTest {
     static final String FIXTURE = "pauses";
 
-    private final Release release;
-
-    PausesTest(Release release) {
-        this.release = release;
+    /** The commits of all previews and releases that have recorded this fixture. */
+    static Stream<String> recorded() throws IOException {
+        return JobFixtureRecorder.commitsWith(FIXTURE);
     }
 
-    static Stream<Release> releases() {
-        return Release.PAUSES.andLaterInThisRun();
-    }
-
-    @Test
-    void storedPausesAndRequestsStillApply(@TempDir Path directory) throws Exception {
-        new FileStorage(JobRecordsTest.leases(directory)).load(Fixture.read(release.commit(), FIXTURE));
+    @ParameterizedTest
+    @MethodSource("recorded")
+    void storedPausesAndRequestsStillApply(String commit, @TempDir Path directory) throws Exception {
+        new FileStorage(JobRecordsTest.leases(directory)).load(Fixture.read(commit, FIXTURE));
 
         run(Build.current(), directory, "01 04:00", PausesTest::continueAfterTheOperator);
     }
@@ -54,8 +46,8 @@ class PausesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theyApplyAfterARollingUpdateOrRollback(boolean rollback, @TempDir Path directory) throws Exception {
-        Build first = rollback ? Build.current() : Build.of(release);
-        Build second = rollback ? Build.of(release) : Build.current();
+        Build first = rollback ? Build.current() : Build.release();
+        Build second = rollback ? Build.release() : Build.current();
 
         run(first, directory, "01 00:00", leader -> {
             leader.awaitLeading();

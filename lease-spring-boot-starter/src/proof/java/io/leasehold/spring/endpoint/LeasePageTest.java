@@ -276,7 +276,7 @@ class LeasePageTest {
                         "spring.main.web-application-type=servlet",
                         "lease.stuck-after=200ms")) {
             application.awaitHeld(2);
-            application.partitions().forEach(task -> new Thread(task).start(), partition -> work.hang());
+            application.partitions().forEach("work", task -> new Thread(task).start(), partition -> work.hang());
             browser.open("http://localhost:" + application.port() + "/actuator/lease/ui");
 
             await().untilAsserted(() -> assertThat(browser.text()).contains("hasn't finished within 200 ms."));

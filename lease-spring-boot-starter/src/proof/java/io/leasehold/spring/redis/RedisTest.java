@@ -3,7 +3,6 @@ package io.leasehold.spring.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.spring.GuardedRedisMessageListenerContainer;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
@@ -23,14 +22,12 @@ class RedisTest extends ListenerContract {
         super(new RedisTechnology());
     }
 
-    /** The deprecated container has a guard, so it counts under its own name too. */
     @Test
-    @SuppressWarnings("deprecation")
     void theMessagesOfAListenerBeanAreCounted() {
         ListeningReplica leader = startWith(context -> {
             context.registerBean(Failing.class);
-            context.registerBean("guarded", RedisMessageListenerContainer.class, () -> {
-                var container = new GuardedRedisMessageListenerContainer();
+            context.registerBean("channel", RedisMessageListenerContainer.class, () -> {
+                var container = new RedisMessageListenerContainer();
                 container.setConnectionFactory(context.getBean(RedisConnectionFactory.class));
                 container.addMessageListener(context.getBean(Failing.class), ChannelTopic.of(destination()));
                 return container;
@@ -43,7 +40,7 @@ class RedisTest extends ListenerContract {
             assertThat(meters.find("lease.messages.failed").functionCounters())
                     .filteredOn(counter -> counter.count() > 0)
                     .map(counter -> counter.getId().getTag("listener"))
-                    .containsExactlyInAnyOrder("guarded", "RedisTest.Failing.onMessage");
+                    .containsExactly("RedisTest.Failing.onMessage");
         });
     }
 

@@ -62,6 +62,7 @@ class PartitionTransactionsTest {
         application
                 .partitions()
                 .forEach(
+                        "work",
                         THREADS,
                         partition -> outcomes.add(Optional.ofNullable(catchThrowable(() ->
                                 transaction.executeWithoutResult(status -> {
@@ -120,7 +121,9 @@ class PartitionTransactionsTest {
                         old.jdbc().update("update lease set released = 'true', sequence = sequence + 1");
                         try (PartitionedApplication next = working(url, 2, NO_ABORT)) {
                             next.partitions()
-                                    .forEach(partition -> partition.state().commit("last", "next"));
+                                    .forEach(
+                                            "work",
+                                            partition -> partition.state().commit("last", "next"));
                         }
                     });
 
@@ -136,7 +139,7 @@ class PartitionTransactionsTest {
         try (PartitionedApplication first = working(url, 2);
                 PartitionedApplication second = working(url, 1)) {
             first.awaitHeld(1);
-            second.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            second.partitions().forEach("work", partition -> partition.state().commit("last", "1"));
         }
         JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url));
         jdbc.update("delete from lease_state");

@@ -178,8 +178,8 @@ class MovedServiceTest {
     void copiedPartitionsWaitForTheirStates() throws IOException {
         service.create("old", "old-states", "new-states");
         service.with("leases.feeds.partitions=3", "file.path=~/old", "state.path=~/old-states")
-                .run(context ->
-                        hold(context, 3).forEach(partition -> partition.state().commit("last", "41")));
+                .run(context -> hold(context, 3)
+                        .forEach("work", partition -> partition.state().commit("last", "41")));
         service.copy("old", "new");
         ApplicationContextRunner moved =
                 service.with("leases.feeds.partitions=3", "file.path=~/new", "state.path=~/new-states");

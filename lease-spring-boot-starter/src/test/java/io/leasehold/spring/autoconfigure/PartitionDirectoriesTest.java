@@ -38,7 +38,7 @@ class PartitionDirectoriesTest {
     }
 
     private static void commit(ApplicationContext context) {
-        hold(context, 4).forEach(partition -> partition.state().commit("last", "41"));
+        hold(context, 4).forEach("work", partition -> partition.state().commit("last", "41"));
     }
 
     @Test

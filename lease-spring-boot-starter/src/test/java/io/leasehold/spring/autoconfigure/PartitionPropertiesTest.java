@@ -30,7 +30,9 @@ class PartitionPropertiesTest {
         try (PartitionedApplication application =
                 PartitionedApplication.start(PartitionedApplication.newDatabase(), new Work(), shared, own)) {
             application.awaitHeld(2);
-            application.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            application
+                    .partitions()
+                    .forEach("work", partition -> partition.state().commit("last", "1"));
             assertThat(application.jdbc().queryForList("select name from lease_state where name like '%#%'"))
                     .hasSize(records);
         }

@@ -146,8 +146,9 @@ class PartitionedLeaseTest {
                     StateStore states = new JdbcStores(
                                     Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
                             .state("feeds-0");
-                    assertThatThrownBy(() ->
-                                    partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
+                    assertThatThrownBy(() -> partitions.forEach(
+                                    "work",
+                                    partition -> transaction.executeWithoutResult(status -> {
                                         jdbc.update("insert into work values (?)", partition.number());
                                         takeOver(states, partition.number());
                                     })))
@@ -209,19 +210,23 @@ class PartitionedLeaseTest {
     @Test
     void aCheckpointOfAPartitionIsCommittedWithTheTransaction() {
         withDatabase((partitions, jdbc, transaction) -> {
-            partitions.forEach(partition -> transaction.executeWithoutResult(status -> {
-                jdbc.update("insert into work values (?)", partition.number());
-                partition.state().commit("position", "1");
-                if (partition.number() % 2 == 1) {
-                    status.setRollbackOnly();
-                }
-            }));
+            partitions.forEach(
+                    "work",
+                    partition -> transaction.executeWithoutResult(status -> {
+                        jdbc.update("insert into work values (?)", partition.number());
+                        partition.state().commit("position", "1");
+                        if (partition.number() % 2 == 1) {
+                            status.setRollbackOnly();
+                        }
+                    }));
 
             assertThat(jdbc.queryForList("select id from work order by id", Integer.class))
                     .containsExactly(0, 2, 4);
-            partitions.forEach(partition -> assertThat(partition.state().get("position"))
-                    .as("%s", partition)
-                    .isEqualTo(partition.number() % 2 == 0 ? Optional.of("1") : Optional.empty()));
+            partitions.forEach(
+                    "work",
+                    partition -> assertThat(partition.state().get("position"))
+                            .as("%s", partition)
+                            .isEqualTo(partition.number() % 2 == 0 ? Optional.of("1") : Optional.empty()));
             Partition first = partitions.held().get(0);
             partitions.close();
             assertThatThrownBy(() -> transaction.executeWithoutResult(

@@ -114,7 +114,7 @@ class PartitionsRestartTest {
                 ? runner.withUserConfiguration(TestLeaseConfiguration.class)
                 : runner.withPropertyValues("lease.store=none");
         inMemory.run(context -> {
-            awaitHeld(context).forEach(partition -> partition.state().commit("last", "17"));
+            awaitHeld(context).forEach("work", partition -> partition.state().commit("last", "17"));
 
             context.restart();
 

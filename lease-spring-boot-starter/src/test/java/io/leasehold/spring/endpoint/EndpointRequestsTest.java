@@ -119,7 +119,7 @@ class EndpointRequestsTest {
             lease(name).state().commit(BEFORE);
         }
         application.awaitHeld(2);
-        application.partitions().forEach(partition -> partition.state().commit(BEFORE));
+        application.partitions().forEach("work", partition -> partition.state().commit(BEFORE));
     }
 
     private static LeaderLease lease(String name) {

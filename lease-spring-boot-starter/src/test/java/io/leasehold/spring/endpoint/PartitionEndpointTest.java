@@ -44,7 +44,7 @@ class PartitionEndpointTest {
     private PartitionedApplication working(String... properties) {
         PartitionedApplication application = PartitionedApplication.start(database, new Work(), properties);
         application.awaitHeld(2);
-        application.partitions().forEach(partition -> partition.state().commit("last", "17"));
+        application.partitions().forEach("work", partition -> partition.state().commit("last", "17"));
         return application;
     }
 

@@ -48,7 +48,7 @@ class PartitionsHealthTest {
     void anActionThatHangsIsUnknownUntilItReturns() {
         try (PartitionedApplication application = start(IMPATIENT)) {
             application.awaitHeld(2);
-            application.partitions().forEach(task -> new Thread(task).start(), partition -> work.hang());
+            application.partitions().forEach("work", task -> new Thread(task).start(), partition -> work.hang());
             awaitHealth(application, Status.UNKNOWN, "action_hangs={count=2, partitions=[0, 1]", "within PT0.2S");
             work.heal();
             awaitHealth(application, Status.UP, "held=2");
@@ -193,7 +193,9 @@ class PartitionsHealthTest {
     private JdbcTemplate runOnce() {
         try (PartitionedApplication application = start()) {
             application.awaitHeld(2);
-            application.partitions().forEach(partition -> partition.state().commit("last", "1"));
+            application
+                    .partitions()
+                    .forEach("work", partition -> partition.state().commit("last", "1"));
             await().untilAsserted(() -> assertThat(
                             application.jdbc().queryForList("select entries from lease_state", String.class))
                     .anyMatch(entries -> entries.matches("(?s).* record 1\".* record 1\".*")));

@@ -249,7 +249,7 @@ final class Application {
                             .<TransactionOperations>map(TransactionTemplate::new)
                             .findAny()
                             .orElse(TransactionOperations.withoutTransaction());
-            instance.partitions().forEach(partition -> {
+            instance.partitions().forEach("work", partition -> {
                 Work own = new Work(work.choice(), work.lease(), partition.number());
                 int last = partition.state().get("last").map(Integer::parseInt).orElse(0);
                 instance.world.acknowledge(own, last);

@@ -30,7 +30,7 @@ class TestPartitionsTest {
 
     private static void assertEmptyAndCommit(Partitions partitions) {
         await().until(() -> partitions.held().size() == 2);
-        partitions.forEach(partition -> {
+        partitions.forEach("work", partition -> {
             assertThat(partition.state().entries()).isEmpty();
             partition.state().commit("last", "1");
         });

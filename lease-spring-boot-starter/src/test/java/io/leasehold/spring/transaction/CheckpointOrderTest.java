@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.state.StateFenceException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -350,24 +348,6 @@ class CheckpointOrderTest {
                     }))
                     .isInstanceOf(StateFenceException.class);
 
-            assertThat(leader.orders()).isEmpty();
-        });
-    }
-
-    @Test
-    @SuppressWarnings("deprecation")
-    void aListenerForTheStartOfWorkDoesNotReplaceTheFence() {
-        withTwoManagers(leader -> {
-            AtomicInteger calls = new AtomicInteger();
-            leader.context().getBean(LeaderOnlyPostProcessor.class).onWork(term -> calls.incrementAndGet());
-
-            assertThatThrownBy(() -> own(leader, Propagation.REQUIRED).run(begun -> {
-                        leader.inTransaction(() -> leader.insert(1));
-                        leader.takeOver();
-                    }))
-                    .isInstanceOf(StateFenceException.class);
-
-            assertThat(calls).hasValue(1);
             assertThat(leader.orders()).isEmpty();
         });
     }

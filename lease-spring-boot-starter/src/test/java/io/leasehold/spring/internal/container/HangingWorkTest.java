@@ -304,7 +304,8 @@ class HangingWorkTest {
                     .isZero());
             application.context().getBeansOfType(MeterBinder.class).values().forEach(each -> each.bindTo(meters));
             Partitions partitions = application.partitions();
-            CompletableFuture<Void> done = inBackground(() -> partitions.forEach(partition -> waitForTheServer()));
+            CompletableFuture<Void> done =
+                    inBackground(() -> partitions.forEach("work", partition -> waitForTheServer()));
             assertThat(gauge("lease.calls.hanging")).isZero();
 
             partitions.reportStuckAfter(Duration.ofMillis(1));
@@ -323,7 +324,7 @@ class HangingWorkTest {
         try (PartitionedApplication application = PartitionedApplication.start(
                 PartitionedApplication.newDatabase(), new PartitionedApplication.Work(), "lease.stuck-after=1h")) {
             application.awaitHeld(2);
-            Consumer<Boolean> send = blocks -> application.partitions().forEach(partition -> {
+            Consumer<Boolean> send = blocks -> application.partitions().forEach("work", partition -> {
                 if (blocks) {
                     waitForTheServer();
                 }

@@ -160,7 +160,7 @@ class PlannedStopTest {
     private LeaderLease beginAction(ConfigurableApplicationContext context, Runnable work) {
         Partitions partitions = context.getBean(Partitions.class);
         await().until(() -> !partitions.held().isEmpty());
-        partitions.forEach(context.getBean(ThreadPoolTaskScheduler.class), partition -> work.run());
+        partitions.forEach("work", context.getBean(ThreadPoolTaskScheduler.class), partition -> work.run());
         return memberLeases.get(0);
     }
 

@@ -406,10 +406,10 @@ class CallsOnOtherThreadsTest {
                             () -> onOtherThread(ListenerContainer.partOfWork(call)));
 
                     for (Runnable way : ways) {
-                        assertThat(catchThrowable(() -> partitions.forEach(partition -> way.run())))
+                        assertThat(catchThrowable(() -> partitions.forEach("work", partition -> way.run())))
                                 .hasStackTraceContaining(NotHolderException.class.getName());
                     }
-                    partitions.forEach(partition -> onOtherThread(call));
+                    partitions.forEach("work", partition -> onOtherThread(call));
                     assertThat(log).contains("Service.call was skipped", "partOfWork");
                     assertThatThrownBy(() -> reading.handle("1", call)).isInstanceOf(NotHolderException.class);
                     assertThat(reading.position()).isEmpty();

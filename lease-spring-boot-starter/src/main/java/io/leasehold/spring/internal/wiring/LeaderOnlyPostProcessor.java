@@ -1,6 +1,9 @@
-package io.leasehold.spring;
+package io.leasehold.spring.internal.wiring;
 
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.LeaderOnlyMarker;
+import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyAdvice;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
@@ -29,10 +32,6 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         implements SmartInitializingSingleton, LeaderOnlyMarker {
     private static final long serialVersionUID = 1L;
 
-    static {
-        LeaderOnlyRegistry.ACCESSOR.register(LeaderOnlyPostProcessor.class, LeaderOnlyPostProcessor::registry);
-    }
-
     private final transient LeaseResolver leases;
     private transient @Nullable ConfigurableListableBeanFactory beans;
     private transient @Nullable LeaderOnlyRegistry registry;
@@ -44,8 +43,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
      * @param leases the leases of the application; not resolved before all singletons exist, or a method is called
      */
     public LeaderOnlyPostProcessor(ObjectProvider<LeaderLifecycle> leases) {
-        this.leases = new LeaseResolver(
-                () -> leases.stream().map(lease -> lease.managed().work()).toList());
+        this.leases = new LeaseResolver(() -> leases.stream()
+                .map(lease -> ManagedLease.ACCESSOR.get(lease).work())
+                .toList());
         // Before the post-processors of @Scheduled, @Async, @Retryable and @ConcurrencyLimit, which work on the proxy.
         setOrder(Ordered.LOWEST_PRECEDENCE - 2);
         setBeforeExistingAdvisors(true);
@@ -104,7 +104,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         return registry().isCandidate(targetClass) && super.isEligible(targetClass);
     }
 
-    LeaderOnlyRegistry registry() {
+    public LeaderOnlyRegistry registry() {
         return Objects.requireNonNull(registry);
     }
 

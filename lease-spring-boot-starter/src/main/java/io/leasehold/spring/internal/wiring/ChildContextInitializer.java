@@ -1,8 +1,8 @@
-package io.leasehold.spring.internal.leaderonly;
+package io.leasehold.spring.internal.wiring;
 
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.LeaderOnlyPostProcessor;
 import io.leasehold.spring.internal.job.JobConfigurer;
+import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.runtime.Candidacy;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
