@@ -14,18 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rules for a directory with terms in both formats. The release that wrote format 1 and the first release with
- * format 2 ignore each other's files, so such a directory has two independent histories. Format 2 continues if format 1
- * ended first. Otherwise an operator has to choose. The methods do no I/O unless the last listing had both formats.
- * Thread-safe.
+ * The rules for a directory with terms in both formats, which are two independent histories. Format 2 continues if
+ * format 1 ended first. Otherwise an operator has to choose. The methods do no I/O unless the last listing had both
+ * formats. Thread-safe.
  */
 final class MixedDirectory {
-    /** An instance that knows only format 1 can't claim, renew or commit beside a file with this epoch. */
+    /** A file with this epoch records that format 2 has continued, so that lost files don't revive format 1. */
     static final long SEAL = Long.MAX_VALUE;
 
     private static final Logger LOG = LoggerFactory.getLogger(MixedDirectory.class);
-    private static final String SEAL_TEXT = "{\"note\":\"Keeps Leasehold 29346d7 out of this directory\"}";
-    private static final String PAGE = "See lease-core/docs/recovery.md.";
+    private static final String SEAL_TEXT = "{\"note\":\"Only the files term-<epoch>.json are in use\"}";
+    private static final String PAGE = "See \"Data of the previews\" in lease-core/docs/recovery.md.";
 
     private interface Parser<T> {
         T parse(byte[] contents, long epoch) throws UnreadableException;
@@ -55,7 +54,7 @@ final class MixedDirectory {
 
     static WrongDirectoryException conflict(Path path, long oldEpoch) {
         return new WrongDirectoryException(
-                describe(path, oldEpoch) + ". Format 1 is still in use or was used last, so this instance doesn't lead",
+                describe(path, oldEpoch) + ". Format 1 was used last, so this instance doesn't lead",
                 "Stop all instances, and move either the files <epoch>.json or the files term-<epoch>.json out of the"
                         + " directories of the lease and its state. " + PAGE,
                 null);
@@ -65,17 +64,11 @@ final class MixedDirectory {
         return path + " has two histories: format 1 up to " + oldEpoch + ".json, and format 2 in term-<epoch>.json";
     }
 
-    /** Locks out instances that know only format 1, because they wouldn't see the term that is about to begin. */
+    /** Records the choice of format 2. Only the creation of a term calls this, so a read never chooses. */
     void seal() throws IOException {
         if (names.areMixed()) {
             new WholeFiles(path, files).create(0, oldFile(SEAL), SEAL_TEXT.getBytes(StandardCharsets.UTF_8));
         }
-    }
-
-    /** Whether a lease in format 1 had not ended when the given record was written. */
-    boolean hasRival(LeaseRecord current, int limit) throws IOException {
-        LeaseRecord old = newestAbove(0, limit, Json::readLease);
-        return old != null && outlasts(old, current);
     }
 
     /** Refuses a lease whose newest file was written before format 1 had ended. */
@@ -86,7 +79,7 @@ final class MixedDirectory {
                 throw conflict(path, old.epoch());
             }
         } catch (UnreadableException e) {
-            LOG.debug("The newest term in {} is unreadable; the next claim checks format 1", path);
+            LOG.debug("The newest term in {} is unreadable, so format 2 continues", path);
         }
     }
 
@@ -96,16 +89,29 @@ final class MixedDirectory {
     }
 
     /**
-     * Refuses a state whose newest term is in format 1. The epochs of the two formats are comparable only if they come
+     * Refuses a state whose lease continues format 1. The epochs of the two formats are comparable only if they come
      * from the same lease on a server. The id of such a lease is an address.
      */
     void requireNoNewerState(@Nullable String leaseId, long epoch, int limit) throws IOException {
-        if (leaseId != null && leaseId.contains(":")) {
-            Json.Segment old = newestAbove(epoch, limit, Json::readSegment);
-            if (old != null) {
-                throw conflict(path, old.epoch());
-            }
+        if (leaseId == null) {
+            return;
         }
+        boolean onServer = leaseId.contains(":");
+        Json.Segment old = newestAbove(onServer ? epoch : 0, limit, Json::readSegment);
+        if (old != null && (onServer || isUnsealedBelowFormat1())) {
+            throw conflict(path, old.epoch());
+        }
+    }
+
+    /** Whether an operator has chosen format 1 only in the lease's directory, which is the parent by default. */
+    private boolean isUnsealedBelowFormat1() throws IOException {
+        Path parent = path.getParent();
+        if (parent == null
+                || files.read(oldFile(SEAL), 1) != null
+                || files.read(parent.resolve(EpochDirectory.MARKER), 1) == null) {
+            return false;
+        }
+        return TermNames.hasOnlyFormat1(new TermListing(parent, files).names());
     }
 
     private <T> @Nullable T newestAbove(long floor, int limit, Parser<T> parser) throws IOException {
