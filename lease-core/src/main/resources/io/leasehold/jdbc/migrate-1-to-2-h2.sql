@@ -1,5 +1,5 @@
--- Migrates the lease table of the first release (format 1). If your table has another name, replace it below.
--- The defaults let instances of that release keep running. A second run changes nothing.
+-- Migrates a lease table of format 1. If your table has another name, replace it below.
+-- Stop all older instances first. A second run changes nothing.
 -- H2 copies a table to add a column, and loses concurrent writes. Exclusive mode pauses the other sessions.
 -- It needs admin rights. Without them, stop all instances and run only the alter statements.
 set exclusive 1;

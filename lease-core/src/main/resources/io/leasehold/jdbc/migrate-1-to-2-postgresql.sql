@@ -1,5 +1,5 @@
--- Migrates the lease table of the first release (format 1). If your table has another name, replace it below.
--- The defaults let instances of that release keep running. A second run changes nothing.
+-- Migrates a lease table of format 1. If your table has another name, replace it below.
+-- Stop all older instances first. A second run changes nothing.
 alter table lease
     add column if not exists state varchar(40) not null default '',
     add column if not exists process varchar(600) not null default '',
