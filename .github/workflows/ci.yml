@@ -28,7 +28,7 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      # The earlier releases are built from the history, which the checkout fetches only if git is installed. gcloud needs Python.
+      # The last release is built from the history, which the checkout fetches only if git is installed. gcloud needs Python.
       - run: |
           apt-get update -qq
           apt-get install -y -qq --no-install-recommends ca-certificates git python3

@@ -22,7 +22,7 @@ public final class Requirements {
 
     private Requirements() {}
 
-    /** False in the gate, which installs only the latest release of Leasehold, and one version of each server. */
+    /** False in the gate, which installs only one version of each server. */
     public static boolean allVersions() {
         return !Boolean.getBoolean("leasehold.one-version");
     }

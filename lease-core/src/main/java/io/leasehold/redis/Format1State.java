@@ -11,8 +11,7 @@ import java.util.Set;
 /**
  * Reads and migrates a state in format 1, which is one JSON text in the field {@code state}.
  *
- * <p>The migration is the write that opens the next epoch, so it is atomic and needs a claimed lease. An instance that
- * knows only format 1 can't read the result, and neither claims nor commits after that.
+ * <p>The migration is the write that opens the next epoch, so it is atomic and needs a claimed lease.
  */
 final class Format1State {
     static final String FIELD = "state";

@@ -4,21 +4,18 @@ import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Commits the epoch of each partition that it gets, and writes the epoch that it found there to the journal. */
 final class PartitionWork implements Partitions.Handler {
     private final Path journal;
     private final Set<Integer> working = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger begins = new AtomicInteger();
     private final Partitions partitions;
 
-    PartitionWork(StoreClient client, String holder, int count, Path journal) {
+    PartitionWork(StoreClient client, String holder, Path journal) {
         this.journal = journal;
-        this.partitions = Shards.create(client, holder, count, this);
+        this.partitions = Shards.create(client, holder, Fixture.PARTITIONS, this);
     }
 
     /** Only the release can postpone records. */
@@ -37,7 +34,6 @@ final class PartitionWork implements Partitions.Handler {
     public void begin(Partition partition) {
         String found = partition.state().get("epoch").orElse("0");
         ReleaseProgram.append(journal, partition.number() + " after " + found + " begins " + partition.epoch());
-        begins.incrementAndGet();
         String epoch = Long.toString(partition.epoch());
         // Only the first worker writes the second entry, so it shows whether the checkpoints move whole.
         partition
@@ -57,19 +53,6 @@ final class PartitionWork implements Partitions.Handler {
 
     int count() {
         return working.size();
-    }
-
-    int begins() {
-        return begins.get();
-    }
-
-    /** Empty if there is none. */
-    String failure() {
-        return Objects.toString(partitions.status().failure(), "");
-    }
-
-    Map<String, String> checkpoints(int partition) {
-        return partitions.checkpoints(partition);
     }
 
     void close() {

@@ -71,8 +71,8 @@ final class ReleaseProgram implements LeaseListener {
     private Object run(String[] words) throws Exception {
         switch (words[0]) {
             case "start" -> start(Duration.parse(words[1]));
-            case "share" -> share(words.length > 1 ? Integer.parseInt(words[1]) : Fixture.PARTITIONS, false);
-            case "share-without-records" -> share(Fixture.PARTITIONS, true);
+            case "share" -> share(false);
+            case "share-without-records" -> share(true);
             case "commit" -> requireNonNull(term).state().commit(words[1], words[2]);
             case "commit-values" -> TypedValues.commit(requireNonNull(term).state());
             case "commit-row" -> TypedValues.commitRow(requireNonNull(term).state());
@@ -108,8 +108,6 @@ final class ReleaseProgram implements LeaseListener {
             case "row" -> TypedValues.readRow(requireNonNull(last).state());
             case "polls" -> polls.get();
             case "partitions" -> requireNonNull(partitions).count();
-            case "partition-begins" -> requireNonNull(partitions).begins();
-            case "partition-failure" -> requireNonNull(partitions).failure();
             default -> throw new IllegalArgumentException(name);
         };
     }
@@ -124,8 +122,8 @@ final class ReleaseProgram implements LeaseListener {
         lease.start();
     }
 
-    private void share(int count, boolean postponesRecords) {
-        partitions = new PartitionWork(client, holder, count, journal);
+    private void share(boolean postponesRecords) {
+        partitions = new PartitionWork(client, holder, journal);
         partitions.start(postponesRecords);
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * term is last. Damaged lines are skipped, and never prevent a claim. A hand-over parses only the last line, to stay fast.
  */
 public final class TermHistory {
-    /** How a term ended without a release. Earlier releases write the same texts. */
+    /** How a term ended without a release. These texts are stored, so they must not change. */
     public static final String PROCESS_ENDED = "process ended";
 
     public static final String WENT_SILENT = "went silent";
