@@ -253,7 +253,7 @@ class ArchitectureTest {
     static final ArchRule DATA_BINDING_ONLY_FOR_RECORDS = noClasses()
             .that()
             .haveNameNotMatching("io\\.leasehold\\.internal\\.value\\."
-                    + "(RecordMapper|FieldReaders|FieldWriters|SqlTimes|StoredFields|JsonMismatch)(\\$.*)?")
+                    + "(RecordMapper|FieldReaders|FieldWriters|SqlTimes|StoredFields|RecordShape)(\\$.*)?")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("tools.jackson.databind..")

@@ -50,14 +50,17 @@ public interface LeaderState {
      * Reads a value that {@link #commitValue} has stored, or a text that can only mean such a value.
      *
      * <p>A field that was added to a record is null, zero or false. A field that was removed is ignored. At least one of
-     * the record's fields must be stored. If a field is missing and another is unknown, one warning is logged.
+     * the record's fields must be stored. A stored record, also a nested one, can't be read if it lacks one field and has an
+     * unknown one, because a renamed field would lose its value. Annotate a renamed field with
+     * {@code @JsonProperty("<stored name>")}. To drop a stored field and add another, list the dropped one in
+     * {@code @JsonIgnoreProperties}.
      *
      * @param <T> the type of the value
      * @param key any text
      * @param type a type that {@link #commitValue} accepts; {@code long.class} and {@code Long.class} are the same
      * @return the last acknowledged value; empty only if there is no entry
      * @throws IllegalStateException if the entry can't be read as that type, or if a record needs Jackson's mapper and
-     *     that can't be loaded. The message has the key, the type, the field and its form, but not the value.
+     *     that can't be loaded. The message has the key, the type and the field, but not the value.
      * @throws IllegalArgumentException if the type isn't supported
      */
     default <T> Optional<T> get(String key, Class<T> type) {
@@ -96,8 +99,8 @@ public interface LeaderState {
 
     /**
      * Sets one entry to the text of a value, as {@link #commit(String, String)} does. A record is stored as JSON without
-     * type information, an enum as its name, and any other value as its {@code toString()}. If a record would read back
-     * with a field that isn't equal, such as a {@code Number} of another class, one warning is logged.
+     * type information, an enum as its name, and any other value as its {@code toString()}. A record's field keeps only
+     * what its JSON holds, so a {@code Number} can read back as another class.
      *
      * @param key the key
      * @param value a {@code String}, a primitive number, a {@code BigInteger}, a {@code BigDecimal}, a boolean, an

@@ -3,7 +3,6 @@ package io.leasehold.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.leasehold.file.LogCapture;
 import java.io.File;
 import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
@@ -114,7 +113,6 @@ class CheckpointRoundTripTest {
     /** The reader creates the expected value itself, because JDBC's days and times of day are local. */
     private void check(Function<Random, Object> values) {
         Random seeds = new Random(1);
-        try (LogCapture log = new LogCapture(LeaderState.class)) {
             for (int round = 0; round < SEEDS; round++) {
                 long seed = seeds.nextLong();
                 changeInstance(seeds);
@@ -126,8 +124,6 @@ class CheckpointRoundTripTest {
                 assertThat(read).as("seed %s, %s", seed, state).isEqualTo(expected);
                 assertThat(expected).as("seed %s, %s", seed, state).isEqualTo(read);
             }
-            assertThat(log.warnings()).isEmpty();
-        }
     }
 
     @Test

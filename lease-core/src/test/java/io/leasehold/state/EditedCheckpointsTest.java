@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import java.math.BigDecimal;
 import java.sql.Timestamp;
 import java.time.DayOfWeek;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,43 +73,53 @@ class EditedCheckpointsTest {
     }
 
     static Stream<Arguments> unclear() {
-        String moment = "a time with an offset, such as 2000-12-31T23:59:59Z";
-        String number = "a whole number that fits a long";
         return Stream.of(
-                arguments(Instant.class, "2026-01-02 03:04:05", moment),
+                arguments(Instant.class, "2026-01-02 03:04:05", "a time with an offset, such as 2000-12-31T23:59:59Z"),
                 arguments(boolean.class, "yes", "true or false"),
                 arguments(UUID.class, "123e4567-e89b-12d3-a456-4266", "a UUID of 36 characters"),
-                arguments(LocalDate.class, "01/02/2026", "a date, such as 2000-12-31"),
-                arguments(Cursor.class, "{id:1}", "valid JSON"),
-                arguments(Cursor.class, "17", "one JSON object"),
-                arguments(Cursor.class, "{'time':'2026-01-02 03:04:05'}", moment + " in the field 'time'"),
-                arguments(Times.class, "{'timestamp':'2026-01-02 03:04:05'}", moment + " in the field 'timestamp'"),
-                arguments(Times.class, "{'timestamp':'2026-02-30 03:04:05Z'}", moment + " in the field 'timestamp'"),
-                arguments(
-                        Scalars.class,
-                        "{'local':'2026-01-02 03:04Z'}",
-                        "a time without an offset, such as 2000-12-31T23:59:59 in the field 'local'"),
-                arguments(Scalars.class, "{'id':'1.5'}", number + " in the field 'id'"),
-                arguments(Scalars.class, "{'id':'null'}", number + " in the field 'id'"),
-                arguments(Scalars.class, "{'id':' '}", number + " in the field 'id'"),
-                arguments(Scalars.class, "{'limit':''}", number + " in the field 'limit'"),
-                arguments(Scalars.class, "{'limit':'null'}", number + " in the field 'limit'"),
-                arguments(Nested.class, "{'list':[{'time':1}]}", moment + " in the field 'list[].time'"),
-                arguments(Nested.class, "{'map':{'secret':{'id':true}}}", number + " in the field 'map.*.id'"),
-                arguments(
-                        Nested.class,
-                        "{'day':'secret'}",
-                        "one of " + List.of(DayOfWeek.values()) + " in the field 'day'"));
+                arguments(LocalDate.class, "01/02/2026", "a date, such as 2000-12-31"));
     }
 
     @ParameterizedTest
     @MethodSource("unclear")
-    void anyOtherTextFailsWithTheFieldAndItsForm(Class<?> type, String text, String form) {
+    void anyOtherPlainTextFailsWithItsForm(Class<?> type, String text, String form) {
         commit(text);
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> state.get("last", type))
                 .withMessage("Checkpoint 'last' can't be read as " + type.getName() + ": expected " + form)
+                .withNoCause();
+    }
+
+    static Stream<Arguments> unclearRecords() {
+        record Open(long id, @JsonAnySetter Map<String, Long> rest) {}
+        return Stream.of(
+                arguments(Cursor.class, "{id:1}", ""),
+                arguments(Cursor.class, "17", ""),
+                arguments(Cursor.class, "{'time':'2026-01-02 03:04:05'}", "time"),
+                arguments(Times.class, "{'timestamp':'2026-01-02 03:04:05'}", "timestamp"),
+                arguments(Times.class, "{'timestamp':'2026-02-30 03:04:05Z'}", "timestamp"),
+                arguments(Scalars.class, "{'local':'2026-01-02 03:04Z'}", "local"),
+                arguments(Scalars.class, "{'id':'1.5'}", "id"),
+                arguments(Scalars.class, "{'id':'null'}", "id"),
+                arguments(Scalars.class, "{'id':' '}", "id"),
+                arguments(Scalars.class, "{'limit':''}", "limit"),
+                arguments(Scalars.class, "{'limit':'null'}", "limit"),
+                arguments(Nested.class, "{'list':[{'time':1}]}", "list[].time"),
+                arguments(Nested.class, "{'map':{'secret':{'id':true}}}", "map.*.id"),
+                arguments(Nested.class, "{'day':'secret'}", "day"),
+                arguments(Open.class, "{'id':1,'secret':true}", "*"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unclearRecords")
+    void anyOtherRecordFailsWithThePathOfTheFieldButNoData(Class<?> type, String text, String path) {
+        commit(text);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> state.get("last", type))
+                .withMessageMatching(Pattern.quote("Checkpoint 'last' can't be read as " + type.getName())
+                        + ": \\w+Exception" + Pattern.quote(path.isEmpty() ? "" : " in the field '" + path + "'"))
                 .withNoCause();
     }
 

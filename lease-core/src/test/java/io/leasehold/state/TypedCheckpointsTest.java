@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -16,6 +17,7 @@ import java.sql.Timestamp;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
@@ -168,6 +170,14 @@ class TypedCheckpointsTest {
                 .usingRecursiveComparison()
                 .withEqualsForType(Double::equals, Double.class)
                 .isEqualTo(value);
+    }
+
+    @Test
+    void aFieldKeepsOnlyWhatItsJsonHolds() {
+        record Lossy(Number wide, @JsonFormat(pattern = "HH:mm") LocalTime rounded) {}
+        state.commitValue("last", new Lossy(17L, LocalTime.of(1, 2, 3)));
+
+        assertThat(state.get("last", Lossy.class)).contains(new Lossy(17, LocalTime.of(1, 2)));
     }
 
     @Test

@@ -1,54 +1,48 @@
 package io.leasehold.internal.value;
 
-import com.fasterxml.jackson.annotation.JsonAnySetter;
-import com.fasterxml.jackson.annotation.JsonFormat;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.leasehold.internal.value.RecordShape.Field;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
-import java.util.regex.Pattern;
-import tools.jackson.databind.BeanDescription;
-import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.PropertyName;
-import tools.jackson.databind.introspect.AnnotatedMember;
-import tools.jackson.databind.introspect.BeanPropertyDefinition;
-import tools.jackson.databind.introspect.ClassIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Compares the fields in stored JSON with those that a record and its nested types declare. Thread-safe. */
 final class StoredFields {
-    /** The letters for names and weeks in the pattern of a time. */
-    private static final Pattern LOCALIZED = Pattern.compile("MMM|LLL|QQQ|qqq|[BEGOWYacevwz]");
-
     private final JsonMapper mapper;
 
-    private final ClassValue<Map<JavaType, Shape>> shapes = new ClassValue<>() {
+    private final ClassValue<Map<JavaType, RecordShape>> shapes = new ClassValue<>() {
         @Override
-        protected Map<JavaType, Shape> computeValue(Class<?> type) {
+        protected Map<JavaType, RecordShape> computeValue(Class<?> type) {
             return new ConcurrentHashMap<>();
         }
     };
 
-    /** The first name is the one that is written, and the others are aliases. */
-    private record Field(List<String> names, JavaType type, boolean localized) {
-        String name() {
-            return names.get(0);
+    /**
+     * A stored object that lacks a field of its type, and has an unknown one.
+     *
+     * @param hasKnownField without one, the object may have been a map, whose keys are data
+     */
+    record Rename(JavaType type, List<String> missing, List<String> unknown, boolean hasKnownField) {
+        String describe() {
+            return "the stored " + type.getRawClass().getSimpleName() + " lacks " + list("field", missing) + " and has "
+                    + (hasKnownField ? list("unknown field", unknown) : "only unknown fields");
         }
 
-        boolean isIn(JsonNode object) {
-            return names.stream().anyMatch(object::has);
+        private static String list(String noun, List<String> names) {
+            return "the " + noun + (names.size() == 1 ? " '" : "s '") + String.join("', '", names) + "'";
         }
     }
 
-    /** The known names include those that are only written, such as "first" for a method {@code isFirst()}. */
-    private record Shape(List<Field> fields, Set<String> known, boolean takesOtherNames) {}
+    private interface Visitor {
+        void visit(JsonNode object, JavaType type, RecordShape shape, Set<String> ignored);
+    }
 
     StoredFields(JsonMapper mapper) {
         this.mapper = mapper;
@@ -59,92 +53,90 @@ final class StoredFields {
         return json.isObject() && !fields.isEmpty() && fields.stream().noneMatch(field -> field.isIn(json));
     }
 
-    /** Returns the fields that are missing from an object that also has an unknown field. */
-    Set<String> possiblyRenamed(JsonNode json, Class<?> type) {
-        Set<String> missing = new TreeSet<>();
-        forEachObject(json, mapper.constructType(type), (object, shape) -> {
-            if (!shape.takesOtherNames() && !shape.known().containsAll(object.propertyNames())) {
-                shape.fields().stream()
-                        .filter(field -> !field.isIn(object))
-                        .forEach(field -> missing.add(field.name()));
+    /** Judges by the declarations alone, so the result needs {@link #confirm}. */
+    List<Rename> possibleRenames(JsonNode json, Class<?> root) {
+        List<Rename> renames = new ArrayList<>();
+        walk(json, mapper.constructType(root), Set.of(), (object, type, shape, ignored) -> {
+            if (shape.takesOtherNames() || shape.known().containsAll(object.propertyNames())) {
+                return;
+            }
+            List<String> unknown = object.propertyNames().stream()
+                    .filter(name -> !shape.known().contains(name) && !ignored.contains(name))
+                    .toList();
+            List<String> missing = shape.fields().stream()
+                    .filter(field -> !field.isIn(object))
+                    .map(Field::name)
+                    .toList();
+            if (!unknown.isEmpty() && !missing.isEmpty()) {
+                renames.add(new Rename(
+                        type, missing, unknown, missing.size() < shape.fields().size()));
             }
         });
-        return missing;
+        return renames;
     }
 
-    /** Returns the fields whose text depends on the JVM's language. */
-    Set<String> localized(JsonNode json, Class<?> type) {
-        Set<String> names = new TreeSet<>();
-        forEachObject(
-                json,
-                mapper.constructType(type),
-                (object, shape) ->
-                        shape.fields().stream().filter(Field::localized).forEach(field -> names.add(field.name())));
-        return names;
+    /**
+     * Annotations and serializers can add and omit any name. So a field is missing only if the value that was read writes it,
+     * and a name is unknown only if that value doesn't write it.
+     */
+    List<Rename> confirm(List<Rename> renames, Object value) {
+        Map<JavaType, Set<String>> written = new HashMap<>();
+        walk(
+                mapper.readTree(mapper.writeValueAsString(value)),
+                mapper.constructType(value.getClass()),
+                Set.of(),
+                (object, type, shape, ignored) ->
+                        written.computeIfAbsent(type, first -> new HashSet<>()).addAll(object.propertyNames()));
+        return renames.stream()
+                .filter(rename -> {
+                    Set<String> names = written.get(rename.type());
+                    // A constructor may have dropped the object for its missing field.
+                    return names == null
+                            || (rename.missing().stream().anyMatch(names::contains)
+                                    && !names.containsAll(rename.unknown()));
+                })
+                .toList();
     }
 
-    private void forEachObject(JsonNode json, JavaType type, BiConsumer<JsonNode, Shape> action) {
+    /** Jackson's path, such as {@code lines[].price}. A name that no class declares is data, and appears as {@code *}. */
+    String pathOf(JacksonException failure) {
+        StringBuilder path = new StringBuilder();
+        for (JacksonException.Reference step : failure.getPath()) {
+            String name = step.getPropertyName();
+            if (name == null) {
+                path.append("[]");
+            } else {
+                Object owner = step.from();
+                path.append(path.isEmpty() ? "" : ".").append(owner != null && declares(owner, name) ? name : "*");
+            }
+        }
+        return path.toString();
+    }
+
+    private boolean declares(Object owner, String name) {
+        JavaType type = mapper.constructType(owner instanceof Class<?> given ? given : owner.getClass());
+        return !type.isContainerType() && shapeOf(type).known().contains(name);
+    }
+
+    private void walk(JsonNode json, JavaType type, Set<String> ignored, Visitor visitor) {
         if (type.isReferenceType()) {
-            forEachObject(json, type.getContentType(), action);
+            walk(json, type.getContentType(), ignored, visitor);
         } else if (type.isContainerType()) {
-            json.forEach(element -> forEachObject(element, type.getContentType(), action));
+            json.forEach(element -> walk(element, type.getContentType(), ignored, visitor));
         } else if (json.isObject()) {
-            Shape shape = shapeOf(type);
-            action.accept(json, shape);
+            RecordShape shape = shapeOf(type);
+            visitor.visit(json, type, shape, ignored);
             for (Field field : shape.fields()) {
-                field.names().forEach(name -> forEachObject(json.path(name), field.type(), action));
+                JavaType nested = field.type();
+                if (nested != null) {
+                    field.names().forEach(name -> walk(json.path(name), nested, field.ignored(), visitor));
+                }
             }
         }
     }
 
-    private Shape shapeOf(JavaType type) {
-        return shapes.get(type.getRawClass()).computeIfAbsent(type, unknown -> {
-            try {
-                return introspect(unknown);
-            } catch (IllegalArgumentException | IllegalStateException e) {
-                // A class with a deserializer of its own needn't be a valid bean.
-                return new Shape(List.of(), Set.of(), true);
-            }
-        });
-    }
-
-    private Shape introspect(JavaType type) {
-        DeserializationConfig config = mapper.deserializationConfig();
-        ClassIntrospector classes = config.classIntrospectorInstance().forOperation(config);
-        BeanDescription description =
-                classes.introspectForDeserialization(type, classes.introspectClassAnnotations(type));
-        List<Field> fields = new ArrayList<>();
-        Set<String> known = new HashSet<>();
-        boolean takesOtherNames =
-                config.getAnnotationIntrospector().findDeserializer(config, description.getClassInfo()) != null;
-        for (BeanPropertyDefinition property : description.findProperties()) {
-            known.add(property.getName());
-            AnnotatedMember member = type.isRecordType() ? property.getConstructorParameter() : property.getMutator();
-            if (member != null && !description.getIgnoredPropertyNames().contains(property.getName())) {
-                Field field = new Field(namesOf(property, member), member.getType(), isLocalized(member));
-                fields.add(field);
-                known.addAll(field.names());
-                takesOtherNames |=
-                        member.hasAnnotation(JsonUnwrapped.class) || member.hasAnnotation(JsonAnySetter.class);
-            }
-        }
-        return new Shape(fields, known, takesOtherNames);
-    }
-
-    private List<String> namesOf(BeanPropertyDefinition property, AnnotatedMember member) {
-        DeserializationConfig config = mapper.deserializationConfig();
-        List<String> names = new ArrayList<>(List.of(property.getName()));
-        List<PropertyName> aliases = config.getAnnotationIntrospector().findPropertyAliases(config, member);
-        if (aliases != null) {
-            aliases.forEach(alias -> names.add(alias.getSimpleName()));
-        }
-        return names;
-    }
-
-    private static boolean isLocalized(AnnotatedMember member) {
-        JsonFormat format = member.getAnnotation(JsonFormat.class);
-        return format != null
-                && format.locale().equals(JsonFormat.DEFAULT_LOCALE)
-                && LOCALIZED.matcher(format.pattern().replaceAll("'[^']*'", "")).find();
+    private RecordShape shapeOf(JavaType type) {
+        return shapes.get(type.getRawClass())
+                .computeIfAbsent(type, unknown -> RecordShape.of(unknown, mapper.deserializationConfig()));
     }
 }

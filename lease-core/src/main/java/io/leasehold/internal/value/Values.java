@@ -24,7 +24,7 @@ public final class Values {
         }
         RecordMapper mapper = mapperFor(key, type);
         try {
-            return text.map(json -> type.cast(mapper.read(key, json, type)));
+            return text.map(json -> type.cast(mapper.read(json, type)));
         } catch (RecordMapper.MismatchException e) {
             throw new IllegalStateException(unreadable(key, type) + ": " + e.getMessage());
         }
@@ -36,7 +36,7 @@ public final class Values {
             return PlainType.textOf(value);
         }
         try {
-            return mapperFor(key, type).write(key, value);
+            return mapperFor(key, type).write(value);
         } catch (RecordMapper.MismatchException e) {
             throw new IllegalArgumentException(
                     describe(key, type) + " wasn't committed, because it wouldn't read back: " + e.getMessage()

@@ -1,4 +1,4 @@
-/** Converts typed checkpoints to text and back, and explains unreadable JSON. Not part of the API. */
+/** Converts typed checkpoints to text and back. Not part of the API. */
 @NullMarked
 package io.leasehold.internal.value;
 
