@@ -65,6 +65,19 @@ class ForEachOverlapTest {
     }
 
     @Test
+    void aBusyPartitionComesLastAndIsServedIfItIsFreeByThen() {
+        CompletableFuture<Void> first = blockSend(() -> {});
+
+        partitions.forEach("send", partition -> {
+            proceed.complete(true);
+            first.join();
+            serve(partition);
+        });
+
+        assertThat(served).containsExactly(1, 2, 3, 4, 5, 6, 7, 0);
+    }
+
+    @Test
     void anExecutorSkipsItTooAndGetsItAgainLater() {
         CompletableFuture<Void> first = blockSend(() -> {});
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The real {@link Rebalancer} in a {@link World}. An old instance stands for a release without records: it writes no offer, and
- * can't parse a state with an assignment that names a record. {@code RollingUpgradeTest} runs the released jars.
+ * can't parse a state with an assignment that names a record. It leaves the data that such a release has stored.
  */
 final class SimulatedInstance implements Partitions.Handler, Transactions, MemberStore {
     final Rebalancer rebalancer;

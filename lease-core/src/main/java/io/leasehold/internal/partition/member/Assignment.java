@@ -48,7 +48,7 @@ public record Assignment(long number, int member, Layout layout, long opened) {
         return new Assignment(number, member, Layout.RECORD, number);
     }
 
-    /** Releases without records can't parse a third word. They refuse the whole state, and so resume no old checkpoint. */
+    /** The stored form. */
     @Override
     public String toString() {
         return number + " " + member

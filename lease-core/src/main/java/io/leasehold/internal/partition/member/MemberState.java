@@ -55,7 +55,7 @@ public record MemberState(
     }
 
     /**
-     * Which partitions an instance accepts. Older releases leave this entry as it is, so it names its author and term.
+     * Which partitions an instance accepts. The entry can outlast its author's term, so it names both.
      *
      * @param main whether transfers to the instance go to this member lease
      * @param records whether the instance supports partition records
