@@ -113,17 +113,17 @@ class CheckpointRoundTripTest {
     /** The reader creates the expected value itself, because JDBC's days and times of day are local. */
     private void check(Function<Random, Object> values) {
         Random seeds = new Random(1);
-            for (int round = 0; round < SEEDS; round++) {
-                long seed = seeds.nextLong();
-                changeInstance(seeds);
-                state.commitValue("last", values.apply(new Random(seed)));
-                changeInstance(seeds);
-                Object expected = values.apply(new Random(seed));
+        for (int round = 0; round < SEEDS; round++) {
+            long seed = seeds.nextLong();
+            changeInstance(seeds);
+            state.commitValue("last", values.apply(new Random(seed)));
+            changeInstance(seeds);
+            Object expected = values.apply(new Random(seed));
 
-                Object read = state.get("last", expected.getClass()).orElseThrow();
-                assertThat(read).as("seed %s, %s", seed, state).isEqualTo(expected);
-                assertThat(expected).as("seed %s, %s", seed, state).isEqualTo(read);
-            }
+            Object read = state.get("last", expected.getClass()).orElseThrow();
+            assertThat(read).as("seed %s, %s", seed, state).isEqualTo(expected);
+            assertThat(expected).as("seed %s, %s", seed, state).isEqualTo(read);
+        }
     }
 
     @Test

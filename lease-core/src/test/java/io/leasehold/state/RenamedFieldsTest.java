@@ -185,7 +185,11 @@ class RenamedFieldsTest {
         record Aliased(int page, @JsonAlias("id") long lastId, int size) {}
         record Ignored(@JsonIgnore int page, long id, int size) {}
         record Cached(long id, @JsonIgnore int cached) {}
-        record Secret(long id, @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) int unstored) {}
+        record Secret(
+                long id,
+
+                @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
+                int unstored) {}
         record Derived(long id, int size) {
             public int getPage() {
                 return 1;
@@ -197,9 +201,13 @@ class RenamedFieldsTest {
         record Replaced(long id, int size) {}
         record ReplacedInside(@JsonIgnoreProperties("id") List<Cursor> all) {}
         record Apart(Added added, Removed removed) {}
-        record Read(@JsonDeserialize(using = CursorReader.class) Cursor one) {}
-        record Converted(@JsonDeserialize(contentConverter = FromOld.class) List<Cursor> all) {}
-        record AnyCase(@JsonFormat(with = JsonFormat.Feature.ACCEPT_CASE_INSENSITIVE_PROPERTIES) Old one) {}
+        record Read(
+                @JsonDeserialize(using = CursorReader.class) Cursor one) {}
+        record Converted(
+                @JsonDeserialize(contentConverter = FromOld.class)
+                List<Cursor> all) {}
+        @JsonFormat(with = JsonFormat.Feature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
+        record AnyCase(int page, long id) {}
         return Stream.of(
                 arguments(OLD, new Added(1, 4711, 0)),
                 arguments(OLD, new Removed(4711)),
@@ -216,7 +224,7 @@ class RenamedFieldsTest {
                 arguments("{'added':?,'removed':?}", new Apart(new Added(1, 4711, 0), new Removed(4711))),
                 arguments("{'one':?}", new Read(new Cursor(1, 4711))),
                 arguments("{'all':[?]}", new Converted(List.of(new Cursor(1, 4711)))),
-                arguments("{'one':{'page':1,'ID':4711}}", new AnyCase(new Old(1, 4711))));
+                arguments("{'page':1,'ID':4711}", new AnyCase(1, 4711)));
     }
 
     @ParameterizedTest
@@ -246,7 +254,11 @@ class RenamedFieldsTest {
                 return id == 0;
             }
         }
-        record Extra(long id, @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) int unstored) {
+        record Extra(
+                long id,
+
+                @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
+                int unstored) {
             @JsonAnyGetter
             Map<String, Integer> extra() {
                 return Map.of("version", 2);
@@ -256,7 +268,9 @@ class RenamedFieldsTest {
         record Typed(long id, @JsonIgnore int cached) {}
         @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
         record Snake(long lastId, int pageSize) {}
-        record Prefixed(@JsonUnwrapped(prefix = "a.") Cursor first, @JsonUnwrapped(prefix = "b.") Cursor second) {}
+        record Prefixed(
+                @JsonUnwrapped(prefix = "a.") Cursor first,
+                @JsonUnwrapped(prefix = "b.") Cursor second) {}
         record Wrapped(Wrapper wrapper) {}
         record Tree(JsonNode tree) {}
         return Stream.of(

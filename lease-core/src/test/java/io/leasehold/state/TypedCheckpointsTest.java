@@ -174,7 +174,8 @@ class TypedCheckpointsTest {
 
     @Test
     void aFieldKeepsOnlyWhatItsJsonHolds() {
-        record Lossy(Number wide, @JsonFormat(pattern = "HH:mm") LocalTime rounded) {}
+        record Lossy(
+                Number wide, @JsonFormat(pattern = "HH:mm") LocalTime rounded) {}
         state.commitValue("last", new Lossy(17L, LocalTime.of(1, 2, 3)));
 
         assertThat(state.get("last", Lossy.class)).contains(new Lossy(17, LocalTime.of(1, 2)));

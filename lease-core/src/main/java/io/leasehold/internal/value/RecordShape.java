@@ -65,7 +65,7 @@ record RecordShape(List<Field> fields, Set<String> known, boolean takesOtherName
         List<Field> fields = new ArrayList<>();
         Set<String> known = new HashSet<>(ignoredBy(bean.getClassInfo()));
         boolean custom = hasCustomReader(bean, config);
-        boolean takesOtherNames = custom || bean.findAnySetterAccessor() != null;
+        boolean takesOtherNames = custom || bean.findAnySetterAccessor() != null || ignoresCase(bean.getClassInfo());
         for (BeanPropertyDefinition property : bean.findProperties()) {
             known.add(property.getName());
             AnnotatedMember member = bean.isRecordType() ? property.getConstructorParameter() : property.getMutator();
@@ -115,14 +115,16 @@ record RecordShape(List<Field> fields, Set<String> known, boolean takesOtherName
 
     private static boolean namesCustomReader(Annotated annotated, DeserializationConfig config) {
         AnnotationIntrospector annotations = config.getAnnotationIntrospector();
-        JsonFormat format = annotated.getAnnotation(JsonFormat.class);
         return annotations.findDeserializer(config, annotated) != null
                 || annotations.findContentDeserializer(config, annotated) != null
                 || annotations.findDeserializationConverter(config, annotated) != null
                 || (annotated instanceof AnnotatedMember member
-                        && annotations.findDeserializationContentConverter(config, member) != null)
-                || (format != null
-                        && List.of(format.with()).contains(JsonFormat.Feature.ACCEPT_CASE_INSENSITIVE_PROPERTIES));
+                        && annotations.findDeserializationContentConverter(config, member) != null);
+    }
+
+    private static boolean ignoresCase(AnnotatedClass type) {
+        JsonFormat format = type.getAnnotation(JsonFormat.class);
+        return format != null && List.of(format.with()).contains(JsonFormat.Feature.ACCEPT_CASE_INSENSITIVE_PROPERTIES);
     }
 
     /** Many records have {@code ignoreUnknown} out of habit, so only a listed name counts. */

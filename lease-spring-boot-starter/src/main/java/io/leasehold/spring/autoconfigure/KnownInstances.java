@@ -71,7 +71,11 @@ final class KnownInstances extends PartitionsLifecycle implements LeaseInstances
     @Override
     public Map<String, String> of(String lease) {
         Map<String, String> instances = new TreeMap<>();
-        read(PartitionWiring.of(partitions).overview().notes().values().stream().flatMap(String::lines), lease, instances);
+        read(
+                PartitionWiring.of(partitions).overview().notes().values().stream()
+                        .flatMap(String::lines),
+                lease,
+                instances);
         if (partitions.status().failure() != null) {
             instances.replaceAll((holder, readiness) -> "can't be seen");
         }
