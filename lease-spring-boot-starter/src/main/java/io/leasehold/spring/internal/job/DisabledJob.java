@@ -13,14 +13,14 @@ import org.slf4j.LoggerFactory;
 final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.Recorder {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
-    private final MethodSchedules schedules;
+    private final FormerNames formerNames;
     private final RecordEntry entry;
     private final BooleanSupplier cancelled;
     private volatile boolean unwritten;
 
     DisabledJob(MethodSchedules schedules, String name, BooleanSupplier cancelled) {
-        this.schedules = schedules;
-        this.entry = new RecordEntry(name, term -> null);
+        this.formerNames = schedules.formerNames();
+        this.entry = new RecordEntry(name);
         this.cancelled = cancelled;
     }
 
@@ -41,7 +41,7 @@ final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.Recorder {
     public void storeAgain(Lease term) {
         try {
             if (unwritten && !isCancelled()) {
-                schedules.rememberInheritedRecords(term);
+                formerNames.remember(term);
                 entry.markDisabled(term);
             }
             unwritten = false;

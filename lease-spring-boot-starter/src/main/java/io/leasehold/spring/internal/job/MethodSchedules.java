@@ -1,7 +1,5 @@
 package io.leasehold.spring.internal.job;
 
-import io.leasehold.Lease;
-import io.leasehold.spring.internal.work.LeaseJobs;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -9,7 +7,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
@@ -32,13 +29,13 @@ final class MethodSchedules {
     private final Map<Integer, JobSlot> slots;
     private final Map<Kind, Queue<JobSlot>> unscheduled = new EnumMap<>(Kind.class);
     private final Set<Object> scheduled = new HashSet<>();
+    private final FormerNames formerNames;
     private int disabled;
-    private @Nullable Lease term;
-    private Map<String, String> inherited = Map.of();
 
     /** @param slots by the position of their annotation; shared with the instances that this one replaces */
     MethodSchedules(JobMethod method, Map<Integer, JobSlot> slots) {
         this.method = method;
+        this.formerNames = new FormerNames(method.name());
         this.slots = slots;
     }
 
@@ -105,24 +102,12 @@ final class MethodSchedules {
         return !scheduled.isEmpty();
     }
 
-    /** The entry of the schedule that was claimed last. Earlier releases numbered only the schedules that are switched on. */
+    /** The entry of the schedule that was claimed last. */
     synchronized RecordEntry entry(String name) {
-        String former = LeaseJobs.numbered(method.name(), scheduled.size());
-        return disabled == 0 || former.equals(name)
-                ? new RecordEntry(name, current -> null)
-                : new RecordEntry(name, current -> inherited(current).get(RecordEntry.keyOf(former)));
+        return disabled == 0 ? new RecordEntry(name) : formerNames.entry(name, scheduled.size());
     }
 
-    private synchronized Map<String, String> inherited(Lease current) {
-        rememberInheritedRecords(current);
-        return inherited;
-    }
-
-    /** Must precede a schedule's first write in a term, which may overwrite the former record of the next schedule. */
-    synchronized void rememberInheritedRecords(Lease current) {
-        if (!current.equals(term)) {
-            inherited = RecordEntry.entries(current);
-            term = current;
-        }
+    FormerNames formerNames() {
+        return formerNames;
     }
 }

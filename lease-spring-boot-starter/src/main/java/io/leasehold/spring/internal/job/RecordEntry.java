@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,15 +48,24 @@ final class RecordEntry {
         }
     }
 
+    /** Chooses the record that a job continues from. */
+    interface Choice {
+        @Nullable
+        JobRecord choose(Lease term, @Nullable JobRecord own, String schedule);
+    }
+
     private final String name;
     private final String key;
-    private final Function<Lease, @Nullable String> former;
+    private final Choice choice;
 
-    /** @param former finds the record that an earlier release may have stored under another name */
-    RecordEntry(String name, Function<Lease, @Nullable String> former) {
+    RecordEntry(String name) {
+        this(name, (term, own, schedule) -> own);
+    }
+
+    RecordEntry(String name, Choice choice) {
         this.name = name;
         this.key = keyOf(name);
-        this.former = former;
+        this.choice = choice;
     }
 
     static String keyOf(String name) {
@@ -76,7 +84,7 @@ final class RecordEntry {
     @Nullable
     JobRecord read(Lease term, Schedule schedule, Instant now) {
         String text = text(term);
-        JobRecord found = newer(parse(text), parse(former.apply(term)), schedule.id());
+        JobRecord found = choice.choose(term, parse(text), schedule.id());
         if (found == null || found.updated().isAfter(now.plus(MAX_CLOCK_LEAD))) {
             if (text != null) {
                 LOG.warn(
@@ -104,23 +112,12 @@ final class RecordEntry {
         return found.withSchedule(schedule.id(), next, now);
     }
 
-    private static @Nullable JobRecord newer(@Nullable JobRecord own, @Nullable JobRecord other, String schedule) {
-        if (other == null || !other.schedule().equals(schedule)) {
-            return own;
-        }
-        return own != null
-                        && own.schedule().equals(schedule)
-                        && !other.updated().isAfter(own.updated())
-                ? own
-                : other;
-    }
-
     private static @Nullable JobRecord parse(@Nullable String text) {
         return text == null ? null : JobRecord.parse(text);
     }
 
     /**
-     * Stores {@code cron -} as the record's schedule. Every release treats that as a changed schedule, so none catches up
+     * Stores {@code cron -} as the record's schedule. A leader treats that as a changed schedule, so it doesn't catch up
      * the times during which the job was switched off.
      */
     void markDisabled(Lease term) {

@@ -53,7 +53,7 @@ public final class TestRuns {
         if (time != null && isScheduled(invocation)) {
             PENDING.remove();
             JobRecorder recorder = new JobRecorder(
-                    new RecordEntry(invocation.getMethod().getName(), term -> null),
+                    new RecordEntry(invocation.getMethod().getName()),
                     ANY_SCHEDULE,
                     JobRecorder.Mode.IN_MEMORY,
                     Clock.systemUTC(),

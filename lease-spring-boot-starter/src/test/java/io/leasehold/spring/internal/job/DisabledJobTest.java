@@ -117,9 +117,9 @@ class DisabledJobTest {
                 .containsExactly(at("01 02:00"), at("01 03:00"), at("01 04:00"), at("02 03:00"), at("02 04:00"));
     }
 
-    /** Earlier releases gave no number to a schedule that was switched off. */
+    /** Preview 3 gave no number to a schedule that was switched off. */
     @Test
-    void aScheduleFindsItsRecordUnderTheNameOfAnEarlierRelease() {
+    void aScheduleFindsItsRecordUnderItsFormerName() {
         Instance first = cluster.lead("01 01:00", ThreeTimes.class);
         ((TransactionalState) first.lease().current().orElseThrow().state())
                 .commitAlone(
