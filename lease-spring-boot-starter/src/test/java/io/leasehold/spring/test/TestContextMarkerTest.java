@@ -1,22 +1,28 @@
 package io.leasehold.spring.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseConfigurationException;
+import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.autoconfigure.json.JsonTest;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.test.context.ContextConfiguration;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextManager;
 
@@ -27,36 +33,49 @@ class TestContextMarkerTest {
     private static final String VOLUME = "lease.file.path=/leasehold-missing-volume/orders";
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aMissingVolumeIsAWarningUnlessTheContextIsATest(boolean ofFramework, CapturedOutput log) {
-        if (ofFramework) {
-            TestContext test = new TestContextManager(Example.class).getTestContext();
-            assertInMemory(test.getApplicationContext());
+    @ValueSource(classes = {Whole.class, Slice.class})
+    void aContextOfTheTestFrameworkStartsWithoutItsVolume(Class<?> example, CapturedOutput log) {
+        TestContext test = new TestContextManager(example).getTestContext();
+        try {
+            assertThat(test.getApplicationContext().getBean(StateStore.class).location())
+                    .isEqualTo("memory");
+        } finally {
             test.markApplicationContextDirty(null);
-        } else {
-            try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
-                    .web(WebApplicationType.NONE)
-                    .properties("lease.name=orders", "lease.store=none", VOLUME)
-                    .run()) {
-                assertInMemory(context);
-            }
         }
 
         assertThat(log.getAll().lines().filter(line -> line.contains("kept in memory")))
                 .singleElement()
-                .satisfies(line -> assertThat(line).contains(ofFramework ? "INFO" : "WARN"))
-                .matches(line -> line.contains("checkpoints aren't stored") != ofFramework);
+                .asString()
+                .contains("INFO");
     }
 
-    private static void assertInMemory(ApplicationContext context) {
-        assertThat(context.getBean(StateStore.class).location()).isEqualTo("memory");
+    @Test
+    void anyOtherContextNeedsItsVolumeAlthoughSpringTestIsOnTheClassPath(@TempDir Path volume) {
+        assertThatThrownBy(() -> start(VOLUME).close())
+                .hasStackTraceContaining(LeaseConfigurationException.class.getName())
+                .hasStackTraceContaining("The directory set by lease.file.path cannot be used");
+
+        try (ConfigurableApplicationContext context = start("lease.file.path=" + volume.resolve("orders"))) {
+            assertThat(context.getBean(StateStore.class).location()).isNotEqualTo("memory");
+        }
+    }
+
+    private static ConfigurableApplicationContext start(String path) {
+        return new SpringApplicationBuilder(Application.class)
+                .web(WebApplicationType.NONE)
+                .properties("lease.name=orders", "lease.store=none", path)
+                .run();
     }
 
     @SpringBootTest(
             classes = Application.class,
             webEnvironment = SpringBootTest.WebEnvironment.NONE,
             properties = {"lease.name=orders", "lease.store=none", VOLUME})
-    static class Example {}
+    static class Whole {}
+
+    @JsonTest(properties = {"lease.name=orders", "lease.store=none", VOLUME})
+    @ContextConfiguration(classes = Application.class)
+    static class Slice {}
 
     @Configuration(proxyBeanMethods = false)
     @ImportAutoConfiguration(LeaseAutoConfiguration.class)
