@@ -2,11 +2,11 @@ package io.leasehold.spring.autoconfigure;
 
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -28,6 +28,9 @@ final class PropertyKeys {
     static final List<String> GLOBAL = globalKeys();
 
     private static final int MAX_COMPARED_LENGTH = 300;
+
+    /** A key that differs more has another meaning, so its value could do harm there. */
+    private static final int MAX_TYPOS = 4;
 
     private PropertyKeys() {}
 
@@ -105,8 +108,8 @@ final class PropertyKeys {
         return OF_LEASE.stream().map(key -> prefix + "." + key).toList();
     }
 
-    /** The known key that was probably meant. A correct key on the wrong level is preferred to a similar one. */
-    static String nearest(ConfigurationPropertyName unknown) {
+    /** The known key that was probably meant, if any. A correct key on the wrong level is preferred to a similar one. */
+    static Optional<String> nearest(ConfigurationPropertyName unknown) {
         int size = unknown.getNumberOfElements();
         String written = uniform(text(unknown));
         List<String> candidates = new ArrayList<>(candidates(unknown));
@@ -124,8 +127,10 @@ final class PropertyKeys {
                     .filter(key -> key.endsWith(elements(unknown, 1, size)))
                     .findFirst();
         }
-        return misplaced.orElseGet(() ->
-                Collections.min(candidates, Comparator.comparingInt(key -> editDistance(uniform(key), written))));
+        ToIntFunction<String> distance = key -> editDistance(uniform(key), written);
+        return misplaced.or(() -> candidates.stream()
+                .filter(key -> distance.applyAsInt(key) <= MAX_TYPOS)
+                .min(Comparator.comparingInt(distance)));
     }
 
     private static int editDistance(String a, String b) {

@@ -66,9 +66,11 @@ final class PropertyWarnings {
             return;
         }
         LOG.warn(
-                "The property {} is unknown and has no effect on the lease. Did you mean {}? Origin: {}",
+                "The property {} is unknown and has no effect on the lease.{} Origin: {}",
                 printable(PropertyKeys.text(property.getName())),
-                printable(PropertyKeys.nearest(name)),
+                PropertyKeys.nearest(name)
+                        .map(key -> " Did you mean " + printable(key) + "?")
+                        .orElse(""),
                 printable(String.valueOf(property.getOrigin())));
     }
 

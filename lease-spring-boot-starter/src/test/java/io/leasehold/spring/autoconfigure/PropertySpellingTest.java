@@ -123,6 +123,8 @@ class PropertySpellingTest {
         "LEASE_TLL, lease.ttl",
         "lease.renew.interval, lease.renew-interval",
         "lease.path, lease.file.path",
+        "lease.verify-delay, lease.retry-delay",
+        "lease.leases.x.verify-delay, lease.leases.x.retry-delay",
         "lease.jdbc.tabel, lease.jdbc.table",
         "lease.redis.keyprefx, lease.redis.key-prefix",
         "lease.kubernetes.namspace, lease.kubernetes.namespace",
@@ -139,6 +141,18 @@ class PropertySpellingTest {
                 .asString()
                 .contains(key, "Did you mean " + nearest + "?")
                 .doesNotContain("secret");
+    }
+
+    /** The nearest keys would be lease.enabled, lease.job-records and lease.leases.x.partitions. */
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.leader-only.enabled", "lease.partition-records", "lease.leases.x.partition-records"})
+    void anUnknownKeyThatResemblesNoOtherGetsNoSuggestion(String key, CapturedOutput output) {
+        runner(key + "=false").run(context -> assertThat(context).hasSingleBean(LeaderLease.class));
+        assertThat(warnings(output))
+                .singleElement()
+                .asString()
+                .contains(key + " is unknown")
+                .doesNotContain("Did you mean");
     }
 
     @Test

@@ -35,7 +35,7 @@ import org.springframework.util.StringUtils;
 /** Checks every code block of the manual. Only shell commands, output and diagrams aren't checked here. */
 @ExtendWith(OutputCaptureExtension.class)
 class CodeBlocksTest {
-    private static final String UNKNOWN_KEY = "Did you mean";
+    private static final String UNKNOWN_KEY = "is unknown and has no effect";
     private static final Set<String> IAM_POLICY = Set.of("Version", "Statement");
     private static final Pattern IMPORT = Pattern.compile("(?m)^import .*;$");
     private static final List<Page> TEST_SOURCES = Manual.files(Manual.ROOT, ".java")
