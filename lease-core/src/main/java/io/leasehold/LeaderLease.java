@@ -60,7 +60,6 @@ public final class LeaderLease implements AutoCloseable {
     private final String firstHolder;
     private final CrashDetectors crashDetectors = CrashDetectors.defaults();
     private Transactions transactions = Transactions.NONE;
-    private Logger log = LOG;
     private volatile Scheduler scheduler = Scheduler.SHARED;
     private volatile @Nullable ElectionRunner runner;
 
@@ -116,14 +115,6 @@ public final class LeaderLease implements AutoCloseable {
     }
 
     /**
-     * Stops logging which instance leads, from the next start on. Use it if the lease is part of a component that logs
-     * this itself.
-     */
-    public synchronized void logWarningsOnly() {
-        log = NOPLogger.NOP_LOGGER;
-    }
-
-    /**
      * Adds a detector that finds out whether a leader's process has ended, so that this process can take over at once.
      * Crashes on the same Linux host are detected without one.
      *
@@ -162,7 +153,7 @@ public final class LeaderLease implements AutoCloseable {
         String holder = runner == null ? firstHolder : HolderIds.newHolderId(settings.holderPrefix());
         Election election = new Election(
                 new Candidate(settings, holder, leaseStore, stateStore, scheduler.clock(), memory),
-                new Telemetry(counters, observers, log),
+                new Telemetry(counters, observers, log()),
                 listeners,
                 crashDetectors,
                 transactions,
@@ -231,11 +222,11 @@ public final class LeaderLease implements AutoCloseable {
             return false;
         }
         term.capDrain(wait);
-        log.info(
-                "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
-                settings.name(),
-                epoch,
-                term.drainLimit());
+        log().info(
+                        "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
+                        settings.name(),
+                        epoch,
+                        term.drainLimit());
         term.drain(SurrenderReason.STEPPED_DOWN);
         return true;
     }
@@ -253,9 +244,9 @@ public final class LeaderLease implements AutoCloseable {
         }
         memory.rest(scheduler.clock(), time);
         if (time.isZero()) {
-            log.info("Lease {}: this instance may lead again", settings.name());
+            log().info("Lease {}: this instance may lead again", settings.name());
         } else {
-            log.info("Lease {}: this instance rests, and won't lead for {}", settings.name(), time);
+            log().info("Lease {}: this instance rests, and won't lead for {}", settings.name(), time);
             stepDown();
         }
     }
@@ -413,6 +404,10 @@ public final class LeaderLease implements AutoCloseable {
                     settings.name(),
                     now.election().lease() == null ? "not held" : "left to expire");
         }
+    }
+
+    private Logger log() {
+        return memory.logsWarningsOnly() ? NOPLogger.NOP_LOGGER : LOG;
     }
 
     private void requireNotStarted(String what) {

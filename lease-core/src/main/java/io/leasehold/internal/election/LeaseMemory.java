@@ -34,6 +34,7 @@ public final class LeaseMemory {
 
     private @Nullable Long offeredAtNs;
     private boolean onlyWatches;
+    private boolean warningsOnly;
     private boolean hasCheckpoints = true;
     private boolean othersFirst;
     private boolean usesHeadStarts;
@@ -102,6 +103,15 @@ public final class LeaseMemory {
 
     synchronized boolean onlyWatches() {
         return onlyWatches;
+    }
+
+    /** Stops logging which instance leads, for a lease whose owner logs that itself. To be called before the start. */
+    public synchronized void logWarningsOnly() {
+        warningsOnly = true;
+    }
+
+    public synchronized boolean logsWarningsOnly() {
+        return warningsOnly;
     }
 
     /** Declares that the state has no checkpoints, so that a term may begin although it is lost or old. */

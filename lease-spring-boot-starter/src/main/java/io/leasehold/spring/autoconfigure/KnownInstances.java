@@ -6,7 +6,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.LeaseInstances;
+import io.leasehold.spring.internal.runtime.LeaseInstances;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.util.List;
 import java.util.Map;

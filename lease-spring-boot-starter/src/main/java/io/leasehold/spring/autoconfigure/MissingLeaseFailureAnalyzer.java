@@ -5,7 +5,6 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Causes;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.state.LeaderState;
@@ -35,7 +34,6 @@ final class MissingLeaseFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBe
             LeaderLease.class,
             LeaderLifecycle.class,
             Partitions.class,
-            LeaseInstances.class,
             LeaseSettings.class,
             LeaseStores.class,
             LeaseStore.class,

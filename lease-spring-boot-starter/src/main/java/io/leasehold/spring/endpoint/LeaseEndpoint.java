@@ -4,9 +4,9 @@ import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.endpoint.LeaseView.Leader;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.runtime.LeaseInstances;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.stream.StreamStatus;
@@ -153,7 +153,7 @@ final class LeaseEndpoint {
         return Answer.of((epoch == 0 ? "This instance didn't lead" : awaitSuccessor(lease, epoch)) + rests, lease);
     }
 
-    /** Runs, pauses or resumes work, or ends one term. Older releases lack this path, so they can't mistake the request. */
+    /** Runs, pauses or resumes work, or ends one term. */
     @WriteOperation
     WebEndpointResponse<?> act(@Selector String name, @Selector String target, Posted posted) {
         LeaderLifecycle lifecycle = lifecycleOf(lifecycles, name);

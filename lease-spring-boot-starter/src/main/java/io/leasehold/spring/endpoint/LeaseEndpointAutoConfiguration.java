@@ -2,10 +2,10 @@ package io.leasehold.spring.endpoint;
 
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
-import io.leasehold.spring.LeaseInstances;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.runtime.LeaseInstances;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.stream.Streams;
 import org.springframework.beans.factory.ObjectProvider;

@@ -16,12 +16,10 @@ import org.springframework.context.annotation.Lazy;
 
 /**
  * Keeps the application's leases in memory, and provides the {@link TestLeases} bean. {@link LeaseTest} imports this
- * configuration. A test that doesn't use JUnit can import it directly.
+ * configuration.
  */
 @Configuration(proxyBeanMethods = false)
-public class TestLeaseConfiguration {
-
-    TestLeaseConfiguration() {}
+final class TestLeaseConfiguration {
 
     @Bean
     TestLeases testLeases(

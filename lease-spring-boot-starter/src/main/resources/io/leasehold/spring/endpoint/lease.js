@@ -109,9 +109,8 @@ function keep(kept, answers, replaces) {
 
 function receive({now, leases, partitioned}) {
   const times = {now: Date.parse(now), receivedAt: Date.now()};
-  // Earlier releases send no pauses, and no holder for partitions.
-  keep(keptLeases, leases.map(lease => ({pauses: {}, ...lease, ...times, holder: lease.instance.holder})), replacesLease);
-  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({holder: '', ...view, ...times, name})), replacesShares);
+  keep(keptLeases, leases.map(lease => ({...lease, ...times, holder: lease.instance.holder})), replacesLease);
+  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({...view, ...times, name})), replacesShares);
 }
 
 const isPaused = ({pauses}, name) => Object.hasOwn(pauses, '*') || Object.hasOwn(pauses, name);

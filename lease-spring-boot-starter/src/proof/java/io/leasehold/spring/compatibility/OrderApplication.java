@@ -2,8 +2,6 @@ package io.leasehold.spring.compatibility;
 
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.partition.Partition;
-import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
@@ -24,7 +22,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * Jobs and a stream on the lease "orders". {@link Build#withApplication()} adds these classes to a build, so they may use only
- * the API of {@link io.leasehold.Release#RECORDS}. The names of the beans and their methods are part of the stored keys.
+ * the API of the release. The names of the beans and their methods are part of the stored keys.
  */
 @Configuration(proxyBeanMethods = false)
 @EnableScheduling
@@ -106,14 +104,6 @@ class OrderApplication {
 
         private void note(String job) {
             done.add(job + " " + ScheduledTime.current().orElseThrow());
-        }
-    }
-
-    /** The meter of a partition's problem exists only while there is one. */
-    static class FailingHandler implements Partitions.Handler {
-        @Override
-        public void begin(Partition partition) {
-            throw new IllegalStateException("The work can't begin");
         }
     }
 }

@@ -109,7 +109,7 @@ class PausesTest {
         String call(String expression) {
             return String.valueOf(new SpelExpressionParser()
                     .parseExpression(expression)
-                    .getValue(context.getBean("leaderLifecycle")));
+                    .getValue(context.getBean("leasehold.leaderLifecycle")));
         }
 
         void awaitLeading() {

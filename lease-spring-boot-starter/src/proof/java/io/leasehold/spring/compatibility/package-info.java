@@ -1,4 +1,4 @@
-/** Compares this build with the jars of earlier releases. */
+/** Checks this build against recorded data, the jars of the release, and a program that follows its manual. */
 @NullMarked
 package io.leasehold.spring.compatibility;
 

@@ -265,25 +265,6 @@ class BalancedPageTest {
         awaitSteady(page -> page.contains("No answer from host-2").doesNotContain("Fails"));
     }
 
-    @Test
-    void theAnswersOfThePreviousReleaseLackOnlyTheNewDetails() {
-        runJobs();
-        edit(json -> {
-            json.get("leases").forEach(lease -> {
-                ((ObjectNode) lease).remove(List.of("pauses", "hangingCalls"));
-                ((ObjectNode) lease.get("instance")).remove("candidate");
-                ((ObjectNode) lease.get("listeners")).remove("messages");
-                lease.get("jobs")
-                        .forEach(job -> ((ObjectNode) job).remove(List.of("failure", "runningSince", "stuck")));
-            });
-            ((ObjectNode) json.at("/partitioned/feeds")).remove("holder");
-        });
-        open(first, second, third);
-
-        awaitSteady(page -> page.contains("host-1 leads", "host-2 leads", "Failed", "2 partitions on 2 instances")
-                .doesNotContain("undefined", "null", "NaN", "never leads", "doesn't answer"));
-    }
-
     private static void edit(Consumer<JsonNode> change) {
         balancer.editJson = text -> {
             JsonNode json = JsonMapper.shared().readTree(text);

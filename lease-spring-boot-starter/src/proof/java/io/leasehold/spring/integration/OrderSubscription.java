@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
 
-/** A container of its own, as applications have copied it from the manual of earlier releases. It has to keep working. */
+/** A container that the application has written itself. */
 @SuppressWarnings("FutureReturnValueIgnored")
 class OrderSubscription implements SmartLifecycle, ListenerSource {
     private final PubSubTemplate template;

@@ -139,7 +139,7 @@ class LongJobsBenchmark {
             System.out.println(READY);
             System.in.transferTo(OutputStream.nullOutputStream());
             service.getBean(
-                            step == Step.ONE_LEASE ? "leaderLifecycle" : "reportsLeaderLifecycle",
+                            step == Step.ONE_LEASE ? "leasehold.leaderLifecycle" : "leasehold.reports.leaderLifecycle",
                             LeaderLifecycle.class)
                     .runJob("reports.send");
         }

@@ -50,7 +50,7 @@ class ReportingService {
             context.registerBean("reports", job);
             context.registerBean("orderReader", QuickJob.class);
             if (step == Step.ONE_LEASE) {
-                context.registerAlias("leaderState", "orders");
+                context.registerAlias("leasehold.leaderState", "orders");
             }
         };
         return new SpringApplicationBuilder(ReportingService.class)

@@ -191,12 +191,11 @@ class MongoFencingTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void oneTransactionCommitsTheCheckpointsOfSeveralPartitions(boolean records) {
+    @Test
+    void oneTransactionCommitsTheCheckpointsOfSeveralPartitions() {
         MongoOrders.runner(MongoOrders.newDatabase())
                 .withUserConfiguration(MongoOrders.Transactions.class)
-                .withPropertyValues("lease.leases.outbox.partitions=3", "lease.partition-records=" + records)
+                .withPropertyValues("lease.leases.outbox.partitions=3")
                 .run(context -> {
                     Partitions partitions = context.getBean(Partitions.class);
                     patiently().until(() -> partitions.held().size() == 3);

@@ -81,20 +81,18 @@ class PartitionTransactionsTest {
         return outcomes.stream().flatMap(Optional::stream).toList();
     }
 
-    /** The case without records shows that the transactions overlap. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void transactionsOnPartitionsWithRecordsDoNotConflictAtRepeatableRead(boolean records) throws Exception {
+    @Test
+    void transactionsOnDifferentPartitionsDoNotConflictAtRepeatableRead() throws Exception {
         String url = Database.POSTGRESQL.create();
-        try (PartitionedApplication application = working(url, 2, "lease.partition-records=" + records)) {
+        try (PartitionedApplication application = working(url, 2)) {
             List<Throwable> failures = transact(
                     application,
                     TransactionDefinition.ISOLATION_REPEATABLE_READ,
                     partition -> partition.state().commit("last", "1"),
                     () -> {});
 
-            assertThat(failures.isEmpty()).as("%s", failures).isEqualTo(records);
-            assertThat(rows(application)).hasSize(2 - failures.size());
+            assertThat(failures).isEmpty();
+            assertThat(rows(application)).hasSize(2);
             for (int partition : rows(application)) {
                 assertThat(application.partitions().checkpoints(partition)).isEqualTo(Map.of("last", "1"));
             }

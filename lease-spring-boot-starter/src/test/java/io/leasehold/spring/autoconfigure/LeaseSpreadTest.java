@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.LeaseInstances;
+import io.leasehold.spring.internal.runtime.LeaseInstances;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import java.nio.file.Path;
 import java.time.Duration;

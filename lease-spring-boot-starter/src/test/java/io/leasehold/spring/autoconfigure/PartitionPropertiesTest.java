@@ -19,22 +19,16 @@ class PartitionPropertiesTest {
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues("lease.store=none", "lease.ttl=1h", "lease.leases.feeds.partitions=1");
 
-    @ParameterizedTest
-    @CsvSource({
-        "lease.weight=1, lease.weight=1, 2",
-        "lease.partition-records=false, lease.weight=1, 0",
-        "lease.partition-records=true, lease.leases.feeds.partition-records=false, 0",
-        "lease.partition-records=false, lease.leases.feeds.partition-records=true, 2"
-    })
-    void partitionsGetRecordsUnlessThatIsPostponed(String shared, String own, int records) {
+    @Test
+    void eachPartitionGetsARecord() {
         try (PartitionedApplication application =
-                PartitionedApplication.start(PartitionedApplication.newDatabase(), new Work(), shared, own)) {
+                PartitionedApplication.start(PartitionedApplication.newDatabase(), new Work())) {
             application.awaitHeld(2);
             application
                     .partitions()
                     .forEach("work", partition -> partition.state().commit("last", "1"));
             assertThat(application.jdbc().queryForList("select name from lease_state where name like '%#%'"))
-                    .hasSize(records);
+                    .hasSize(2);
         }
     }
 
@@ -71,7 +65,7 @@ class PartitionPropertiesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lease.stuck-after", "lease.partition-records", "lease.leases.feeds.partition-records"})
+    @ValueSource(strings = {"lease.stuck-after", "lease.leases.feeds.stuck-after"})
     void aValueOfAnotherTypeIsRefused(String property) {
         runner.withPropertyValues(property + "=later")
                 .run(context -> assertThat(context.getStartupFailure())

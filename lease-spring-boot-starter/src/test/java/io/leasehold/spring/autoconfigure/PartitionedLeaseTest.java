@@ -31,8 +31,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
@@ -131,32 +129,27 @@ class PartitionedLeaseTest {
     /** Opens the state that has a partition's checkpoints, as its next owner does before it begins. */
     private static void takeOver(StateStore member, int partition) {
         StateStore record = member.partition(partition).orElseThrow();
-        StateStore fenced = record.head().epoch() > 0 ? record : member;
-        fenced.open(
-                fenced.head().epoch() + 1,
+        record.open(
+                record.head().epoch() + 1,
                 "successor",
-                Objects.requireNonNull(fenced.head().leaseId()));
+                Objects.requireNonNull(record.head().leaseId()));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aTransactionOfAnInstanceThatHasLostItsPartitionsIsRolledBack(boolean records) {
-        withDatabase(
-                (partitions, jdbc, transaction) -> {
-                    StateStore states = new JdbcStores(
-                                    Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
-                            .state("feeds-0");
-                    assertThatThrownBy(() -> partitions.forEach(
-                                    "work",
-                                    partition -> transaction.executeWithoutResult(status -> {
-                                        jdbc.update("insert into work values (?)", partition.number());
-                                        takeOver(states, partition.number());
-                                    })))
-                            .isInstanceOf(StateFenceException.class);
-                    assertThat(jdbc.queryForList("select id from work", Integer.class))
-                            .isEmpty();
-                },
-                "lease.partition-records=" + records);
+    @Test
+    void aTransactionOfAnInstanceThatHasLostItsPartitionsIsRolledBack() {
+        withDatabase((partitions, jdbc, transaction) -> {
+            StateStore states = new JdbcStores(
+                            Objects.requireNonNull(jdbc.getDataSource()), JdbcStores.Options.DEFAULTS)
+                    .state("feeds-0");
+            assertThatThrownBy(() -> partitions.forEach(
+                            "work",
+                            partition -> transaction.executeWithoutResult(status -> {
+                                jdbc.update("insert into work values (?)", partition.number());
+                                takeOver(states, partition.number());
+                            })))
+                    .isInstanceOf(StateFenceException.class);
+            assertThat(jdbc.queryForList("select id from work", Integer.class)).isEmpty();
+        });
     }
 
     /** Is replaced during its first transaction, and writes the row 2 when it stops. */
@@ -193,11 +186,10 @@ class PartitionedLeaseTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aHandlerIsFencedWhenItBeginsAndCanStillCleanUpWhenItEnds(boolean records) {
+    @Test
+    void aHandlerIsFencedWhenItBeginsAndCanStillCleanUpWhenItEnds() {
         runnerWithDatabase()
-                .withPropertyValues("lease.leases.feeds.partitions=1", "lease.partition-records=" + records)
+                .withPropertyValues("lease.leases.feeds.partitions=1")
                 .withBean(ReplacedHandler.class)
                 .run(context -> {
                     ReplacedHandler handler = context.getBean(ReplacedHandler.class);

@@ -16,7 +16,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.support.PatientStores;
 import io.leasehold.spring.support.StarterAutoConfigurations;
-import io.leasehold.spring.test.TestLeaseConfiguration;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;
@@ -111,7 +111,7 @@ class PartitionsRestartTest {
     @ValueSource(booleans = {false, true})
     void checkpointsInMemoryStay(boolean withTestKit) {
         ApplicationContextRunner inMemory = withTestKit
-                ? runner.withUserConfiguration(TestLeaseConfiguration.class)
+                ? runner.withUserConfiguration(LeasesInMemory.class)
                 : runner.withPropertyValues("lease.store=none");
         inMemory.run(context -> {
             awaitHeld(context).forEach("work", partition -> partition.state().commit("last", "17"));

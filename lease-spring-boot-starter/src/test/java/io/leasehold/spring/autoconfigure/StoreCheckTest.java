@@ -126,13 +126,6 @@ class StoreCheckTest {
         assertThat(exits).containsExactly(0);
     }
 
-    @Test
-    void turningLeaderOnlyOffGetsAWarning() {
-        assertThat(check(runner("lease.leader-only.enabled=false")))
-                .anyMatch(line -> line.matches("warn  lease.leader-only.enabled is false: .* every instance.*"));
-        assertThat(exits).containsExactly(0);
-    }
-
     static class Report {
         @LeaderOnly
         public void send() {}

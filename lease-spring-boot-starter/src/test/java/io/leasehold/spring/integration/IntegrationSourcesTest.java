@@ -144,9 +144,8 @@ class IntegrationSourcesTest {
     }
 
     @Test
-    void anAdapterWithoutARoleCausesNoUpgradeWarning(CapturedOutput output) {
-        runner().run(context ->
-                assertThat(output).contains("including [feed]").doesNotContain("lease.listeners is not set"));
+    void theLogNamesAnAdapterThatRunsEverywhere(CapturedOutput output) {
+        runner().run(context -> assertThat(output).contains("including [feed]"));
     }
 
     @Test

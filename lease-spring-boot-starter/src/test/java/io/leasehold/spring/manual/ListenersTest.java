@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,7 @@ class ListenersTest {
         Applications.withDatabase(Manual.page("listeners.md").code("sql", "received"), "jms", "artemis")
                 .withPropertyValues("spring.artemis.embedded.queues=payments")
                 .withBean(PaymentService.class, () -> booked::add)
-                .withUserConfiguration(TestLeaseConfiguration.class, PaymentListener.class)
+                .withUserConfiguration(LeasesInMemory.class, PaymentListener.class)
                 .run(context -> {
                     for (String id : List.of("1", "1", "2")) {
                         context.getBean(JmsTemplate.class).convertAndSend("payments", "payment " + id, message -> {
@@ -49,7 +49,7 @@ class ListenersTest {
         Applications.with()
                 .withPropertyValues("lease.listeners=feed", "lease.renew-interval=100ms", "lease.retry-delay=20ms")
                 .withBean(OrderService.class, () -> processed::add)
-                .withUserConfiguration(TestLeaseConfiguration.class, FeedClient.class, FeedConfiguration.class)
+                .withUserConfiguration(LeasesInMemory.class, FeedClient.class, FeedConfiguration.class)
                 .run(context -> {
                     TestLease lease = context.getBean(TestLease.class);
                     FeedClient client = context.getBean(FeedClient.class);

@@ -12,8 +12,8 @@ import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.support.converter.ConvertedBasicAcknowledgeablePubsubMessage;
 import com.google.pubsub.v1.PubsubMessage;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
@@ -41,7 +41,7 @@ class OrderListenerTest {
             .withPropertyValues("lease.name=orders", "lease.renew-interval=100ms")
             .withBean(PubSubTemplate.class, () -> template)
             .withBean(OrderService.class, () -> processed::add)
-            .withUserConfiguration(TestLeaseConfiguration.class, OrderListener.class);
+            .withUserConfiguration(LeasesInMemory.class, OrderListener.class);
 
     @BeforeEach
     void recordSubscriptions() {

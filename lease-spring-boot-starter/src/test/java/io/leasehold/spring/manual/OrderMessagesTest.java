@@ -10,8 +10,8 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.ContainersMustStop;
 import io.leasehold.spring.support.MockPubSub;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.spring.transaction.PatientFencingCheck;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ class OrderMessagesTest {
                 .withPropertyValues("lease.renew-interval=100ms")
                 .withBean(PubSubTemplate.class, () -> pubSub.template)
                 .withBean(OrderStore.class, () -> saved::add)
-                .withUserConfiguration(TestLeaseConfiguration.class, OrderMessages.class)
+                .withUserConfiguration(LeasesInMemory.class, OrderMessages.class)
                 .run(context -> {
                     TestLease lease = context.getBean(TestLease.class);
                     assertThat(pubSub.open()).isEmpty();

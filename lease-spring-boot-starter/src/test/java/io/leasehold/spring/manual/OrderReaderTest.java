@@ -8,8 +8,8 @@ import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.runtime.TestDetection;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.spring.transaction.PatientFencingCheck;
 import io.leasehold.state.LeaderState;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ class OrderReaderTest {
 
     @Test
     void aTestThatControlsTheLeaseGetsNoWarning(CapturedOutput output) {
-        instance.withUserConfiguration(TestLeaseConfiguration.class)
+        instance.withUserConfiguration(LeasesInMemory.class)
                 .withBean(TestDetection.MARK, Object.class)
                 .withPropertyValues("lease.renew-interval=100ms")
                 .run(leader -> {

@@ -343,12 +343,10 @@ class HangingWorkTest {
     }
 
     @Test
-    void aLimitThatEarlierReleasesIgnoredDoesNotFailTheStart(CapturedOutput log) {
-        Replica replica =
-                start(context -> TestPropertyValues.of("lease.stuck-after=60").applyTo(context));
-
-        assertThat(log).contains("lease.stuck-after, set to '60'", "The default applies");
-        jobs(replica).run(() -> assertNoHangFor(LIMIT.minus(SECOND)));
+    void aLimitWithoutAUnitFailsTheStart() {
+        assertThatThrownBy(() -> start(
+                        context -> TestPropertyValues.of("lease.stuck-after=60").applyTo(context)))
+                .hasStackTraceContaining("lease.stuck-after, set to '60'");
     }
 
     @Test

@@ -14,8 +14,8 @@ import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyTest.Work;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.StarterAutoConfigurations;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import io.leasehold.state.StateFenceException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -47,7 +47,7 @@ class ContextHierarchyTest {
     private final ApplicationContextRunner starter = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues(Replica.properties());
-    private final ApplicationContextRunner withLease = starter.withUserConfiguration(TestLeaseConfiguration.class);
+    private final ApplicationContextRunner withLease = starter.withUserConfiguration(LeasesInMemory.class);
 
     @Test
     void descendantsFollowTheLeaseOfTheirAncestor() {

@@ -14,8 +14,8 @@ import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Poller;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
-import io.leasehold.spring.test.TestLeaseConfiguration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -58,7 +58,7 @@ class OtherAdviceTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
             .withPropertyValues(Replica.properties())
-            .withUserConfiguration(TestLeaseConfiguration.class, Resilience.class)
+            .withUserConfiguration(LeasesInMemory.class, Resilience.class)
             .withBean(Work.class);
 
     @Test

@@ -520,8 +520,8 @@ class LeaderStreamTest {
                 .withBean("onMethod", OnMethod.class)
                 .withUserConfiguration(OnFactories.class)
                 .run(context -> {
-                    LeaderLifecycle a = context.getBean("aLeaderLifecycle", LeaderLifecycle.class);
-                    LeaderLifecycle b = context.getBean("bLeaderLifecycle", LeaderLifecycle.class);
+                    LeaderLifecycle a = context.getBean("leasehold.a.leaderLifecycle", LeaderLifecycle.class);
+                    LeaderLifecycle b = context.getBean("leasehold.b.leaderLifecycle", LeaderLifecycle.class);
                     await().until(() -> a.listeners().running().equals(List.of("orders")));
                     await().until(() ->
                             b.listeners().running().equals(List.of("annotated", "onClass", "onMethod", "qualified")));
