@@ -48,6 +48,10 @@ public final class RunningCalls {
     }
 
     public void setLimit(Duration time) {
+        limit = requireValidLimit(time);
+    }
+
+    public static Duration requireValidLimit(Duration time) {
         if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(365)) > 0) {
             throw LeaseConfigurationException.ofSetting(
                     "stuck-after",
@@ -55,7 +59,7 @@ public final class RunningCalls {
                     "it must be between 1 ms and 365 days",
                     "Choose a time in that range.");
         }
-        limit = time;
+        return time;
     }
 
     /**

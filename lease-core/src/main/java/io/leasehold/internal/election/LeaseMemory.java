@@ -34,6 +34,7 @@ public final class LeaseMemory {
 
     private @Nullable Long offeredAtNs;
     private boolean onlyWatches;
+    private volatile ClaimCheck claimCheck = () -> {};
     private boolean warningsOnly;
     private boolean hasCheckpoints = true;
     private boolean othersFirst;
@@ -99,6 +100,15 @@ public final class LeaseMemory {
     /** Keeps this process from ever claiming the lease, whatever becomes of a rest. To be called before the start. */
     public synchronized void watchOnly() {
         onlyWatches = true;
+    }
+
+    /** To be called before the start. */
+    public void setClaimCheck(ClaimCheck check) {
+        claimCheck = check;
+    }
+
+    ClaimCheck claimCheck() {
+        return claimCheck;
     }
 
     synchronized boolean onlyWatches() {

@@ -104,6 +104,7 @@ final class Standby {
         if (!isFree(found) && candidate.store() instanceof CachingLeaseStore cache && cache.lastReadWasCached()) {
             return new Next.Stay(0);
         }
+        memory.claimCheck().run();
         return compareWithState(found, beforeRead);
     }
 

@@ -76,7 +76,11 @@ final class ConfiguredStores implements LeaseStores {
         checkingFactory().scheduleCheck(check);
     }
 
-    /** For {@code --lease.check}, which exits before a server's factory would run these checks. */
+    void repeatOpenChecks() {
+        factories.values().forEach(StoreFactory::repeatOpenChecks);
+    }
+
+    /** For {@code --lease.check}, which also fails if these checks have no result. */
     void checkChanges() throws LeaseStoreException {
         for (Check check : changeChecks) {
             check.run();

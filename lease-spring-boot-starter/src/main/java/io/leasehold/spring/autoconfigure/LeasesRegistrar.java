@@ -66,6 +66,11 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
         });
     }
 
+    /** The prefix avoids a clash with an unrelated bean of the application, such as "stateStore". */
+    static String beanName(String lease, Class<?> type) {
+        return "leasehold." + (lease.isEmpty() ? "" : lease + ".") + StringUtils.uncapitalize(type.getSimpleName());
+    }
+
     private boolean keepsState(boolean ownStore) {
         Binder binder = Binder.get(environment);
         Store state = binder.bind("lease.state.store", Store.class).orElse(null);
@@ -163,9 +168,7 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
             if (name != null) {
                 definition.addQualifier(new AutowireCandidateQualifier(Qualifier.class, name));
             }
-            // The prefix avoids a clash with an unrelated bean of the application, such as "stateStore".
-            String bean =
-                    "leasehold." + (name == null ? "" : name + ".") + StringUtils.uncapitalize(type.getSimpleName());
+            String bean = beanName(key(), type);
             definition.setFallback(type == LeaseSettings.class);
             registry.registerBeanDefinition(bean, definition);
             return new RuntimeBeanReference(bean);

@@ -6,6 +6,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.health.HealthReport.Status;
+import io.leasehold.spring.internal.setup.LateRefusals;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.spring.internal.transaction.FencingStatus;
 import java.util.Map;
@@ -26,7 +27,7 @@ final class HealthOfLeases {
                 beans,
                 LeaderLifecycle.class,
                 lifecycle -> lifecycle.lease().settings().name(),
-                lifecycle -> withFencing(new LeaseHealth(lifecycle), beans));
+                lifecycle -> ofApplication(new LeaseHealth(lifecycle), beans));
     }
 
     static Map<String, Supplier<HealthReport>> partitions(BeanFactory beans) {
@@ -35,7 +36,7 @@ final class HealthOfLeases {
                 beans,
                 Partitions.class,
                 Partitions::name,
-                partitions -> withFencing(
+                partitions -> ofApplication(
                         new PartitionsHealth(
                                 partitions,
                                 streams,
@@ -61,15 +62,18 @@ final class HealthOfLeases {
         return beans.getBeanProvider(type).stream().collect(Collectors.toMap(name, check));
     }
 
-    /** Adds the detail {@code transactions} if the application has Spring's transaction support. */
-    private static Supplier<HealthReport> withFencing(Supplier<HealthReport> check, BeanFactory beans) {
+    /** Adds a late refusal of a store, and the detail {@code transactions} if Spring's transactions are in use. */
+    private static Supplier<HealthReport> ofApplication(Supplier<HealthReport> check, BeanFactory beans) {
         FencingStatus fencing = beans.getBeanProvider(FencingStatus.class).getIfAvailable();
-        if (fencing == null) {
-            return check;
-        }
+        LateRefusals late = beans.getBeanProvider(LateRefusals.class).getIfAvailable();
         return () -> {
             HealthReport report = check.get();
-            fencing.describe().ifPresent(text -> report.withDetail("transactions", text));
+            if (fencing != null) {
+                fencing.describe().ifPresent(text -> report.withDetail("transactions", text));
+            }
+            if (late != null) {
+                late.reason().ifPresent(reason -> report.status(Status.DOWN).withDetail("reason", reason));
+            }
             return report;
         };
     }

@@ -3,14 +3,17 @@ package io.leasehold.spring.autoconfigure.internal;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
+import io.leasehold.spring.internal.setup.LateRefusals;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
@@ -32,11 +35,11 @@ public abstract class ServerStoreFactory
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
     private static final long RETRY_DELAY_S = 2;
 
-    private final StartupChecks startupChecks = new StartupChecks(
-            CHECK_TIMEOUT, CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED));
+    private @Nullable StartupChecks startupChecks;
+    private @Nullable ConfigurableApplicationContext context;
     private boolean instantiated;
     private volatile boolean running;
-    private volatile BooleanSupplier contextIsClosed = () -> false;
+
     private final List<Check> checks = new ArrayList<>();
     private final List<Check> laterChecks = new ArrayList<>();
 
@@ -99,29 +102,43 @@ public abstract class ServerStoreFactory
                 return;
             }
         }
-        startupChecks.run(List.of(check));
+        startupChecks().run(List.of(check), List.of(), SetupProblems.of(context()));
     }
 
     @Override
     public void afterSingletonsInstantiated() {
         synchronized (checks) {
             instantiated = true;
-            checks.addAll(laterChecks);
         }
-        startupChecks.run(checks);
+        startupChecks().run(checks, laterChecks, SetupProblems.of(context()));
+    }
+
+    @Override
+    public final void repeatOpenChecks() {
+        startupChecks().repeatBeforeClaim();
     }
 
     @Override
     public void setApplicationContext(ApplicationContext context) {
-        if (context instanceof ConfigurableApplicationContext configurable) {
-            contextIsClosed = configurable::isClosed;
-        }
+        this.context = (ConfigurableApplicationContext) context;
+        startupChecks = new StartupChecks(
+                CHECK_TIMEOUT,
+                CompletableFuture.delayedExecutor(RETRY_DELAY_S, TimeUnit.SECONDS, Workers.SHARED),
+                context.getBeanProvider(LateRefusals.class).getIfAvailable(() -> new LateRefusals(context())));
+    }
+
+    private ConfigurableApplicationContext context() {
+        return Objects.requireNonNull(context);
+    }
+
+    private StartupChecks startupChecks() {
+        return Objects.requireNonNull(startupChecks);
     }
 
     @Override
     public void start() {
         resume();
-        startupChecks.setPaused(false);
+        startupChecks().setPaused(false);
         running = true;
     }
 
@@ -132,8 +149,8 @@ public abstract class ServerStoreFactory
     @Override
     public void stop() {
         running = false;
-        if (!contextIsClosed.getAsBoolean()) {
-            startupChecks.setPaused(true);
+        if (!context().isClosed()) {
+            startupChecks().setPaused(true);
             suspend();
         }
     }
@@ -150,6 +167,6 @@ public abstract class ServerStoreFactory
 
     @Override
     public void destroy() {
-        startupChecks.close();
+        startupChecks().close();
     }
 }

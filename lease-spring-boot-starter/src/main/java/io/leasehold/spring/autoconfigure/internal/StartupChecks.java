@@ -3,6 +3,8 @@ package io.leasehold.spring.autoconfigure.internal;
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.FailureLogThrottle;
 import io.leasehold.internal.telemetry.Failures;
+import io.leasehold.spring.internal.setup.LateRefusals;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
@@ -10,19 +12,25 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the stores of one server. A misconfigured store fails the start. An inconclusive check, such as one that times
- * out, is retried in the background. If a retry finds a misconfiguration, it logs an error. Other failures are logged
- * once for each cause. Thread-safe.
+ * Checks the stores of one server. A misconfigured store fails the start. A check without a result, such as one that
+ * times out, is repeated in the background and before each claim, until it passes. Its refusals go to
+ * {@link LateRefusals} meanwhile. Thread-safe.
  */
 public final class StartupChecks {
-    /** Throws a {@link LeaseConfigurationException} to fail the start. */
+
+    /** Throws a {@link LeaseConfigurationException} to refuse the store. */
     public interface Check {
         void run() throws LeaseStoreException;
     }
@@ -32,65 +40,121 @@ public final class StartupChecks {
 
     private final Duration timeout;
     private final Executor retries;
+    private final LateRefusals late;
     private final FailureLogThrottle failures = new FailureLogThrottle();
+    private final Set<Check> pending = new CopyOnWriteArraySet<>();
+
+    /** Held during a repetition, so that a claim waits for the result of one that is running. */
+    private final ReentrantLock repeating = new ReentrantLock();
+
     private volatile boolean closed;
     private volatile boolean paused;
 
     /**
-     * @param timeout how long {@link #run} may delay the start
+     * @param timeout how long the checks may delay the start or a claim
      * @param retries runs each task after a delay
      */
-    StartupChecks(Duration timeout, Executor retries) {
+    StartupChecks(Duration timeout, Executor retries, LateRefusals late) {
         this.timeout = timeout;
         this.retries = retries;
+        this.late = late;
     }
 
-    void run(List<Check> checks) {
-        Set<Check> passed = ConcurrentHashMap.newKeySet();
-        try {
-            BoundedCall.run(() -> runAll(checks, passed), timeout, call -> call.cancel(true));
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof LeaseConfigurationException misconfigured) {
-                throw misconfigured;
+    /** @param later the checks that need usable stores, and would only repeat a refusal of the others */
+    void run(List<Check> first, List<Check> later, SetupProblems problems) {
+        List<Check> checks = Stream.concat(first.stream(), later.stream()).toList();
+        Set<Check> answered = ConcurrentHashMap.newKeySet();
+        List<Refusal> refusals = new CopyOnWriteArrayList<>();
+        withinTimeout(() -> {
+            for (Check check : checks) {
+                if (later.contains(check) && refusals.stream().anyMatch(each -> first.contains(each.check()))) {
+                    return;
+                }
+                try {
+                    check.run();
+                    answered.add(check);
+                } catch (LeaseConfigurationException e) {
+                    refusals.add(new Refusal(check, e));
+                } catch (LeaseStoreException | RuntimeException e) {
+                    logNoResult(e);
+                    return;
+                }
             }
+        });
+        // A refusal that arrives after this copy is found again by the repetition.
+        for (Refusal refusal : List.copyOf(refusals)) {
+            problems.add(refusal.problem());
+            answered.add(refusal.check());
+        }
+        if (pending.addAll(
+                checks.stream().filter(check -> !answered.contains(check)).toList())) {
+            repeatLater();
+        }
+    }
+
+    private record Refusal(Check check, LeaseConfigurationException problem) {}
+
+    /** To be called when the store has answered a read. Costs nothing once all checks have passed. */
+    void repeatBeforeClaim() {
+        if (!pending.isEmpty()) {
+            withinTimeout(this::repeat);
+        }
+    }
+
+    private void withinTimeout(Runnable checks) {
+        try {
+            BoundedCall.run(Executors.callable(checks, true), timeout, call -> call.cancel(true));
+        } catch (ExecutionException e) {
             logNoResult(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
             LOG.warn(NOT_YET, "Its check had no result within " + timeout.toMillis() + " ms");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        scheduleRetry(checks.stream().filter(check -> !passed.contains(check)).toList());
     }
 
-    private static boolean runAll(List<Check> checks, Set<Check> passed) throws LeaseStoreException {
-        for (Check check : checks) {
-            check.run();
-            passed.add(check);
+    private void repeatLater() {
+        retries.execute(() -> {
+            if (!paused) {
+                repeat();
+            }
+            if (!closed && !pending.isEmpty()) {
+                repeatLater();
+            }
+        });
+    }
+
+    private void repeat() {
+        try {
+            repeating.lockInterruptibly();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return;
         }
-        return true;
-    }
-
-    private void scheduleRetry(List<Check> pending) {
-        if (!pending.isEmpty()) {
-            retries.execute(() -> scheduleRetry(pending.stream()
-                    .filter(check -> !closed && (paused || !retry(check)))
-                    .toList()));
+        try {
+            pending.stream().filter(check -> !closed).forEach(this::repeat);
+        } finally {
+            repeating.unlock();
         }
     }
 
-    /** Returns whether the check was conclusive. */
-    private boolean retry(Check check) {
+    private void repeat(Check check) {
         try {
             check.run();
+            if (late.withdraw(check)) {
+                LOG.info("The lease store has now passed the check that it had failed");
+            }
+            pending.remove(check);
         } catch (LeaseConfigurationException e) {
-            LOG.error(
-                    "The lease store failed its delayed startup check, so its guarantees may not hold. {}",
-                    e.getMessage());
+            if (late.refuse(check, e)) {
+                LOG.error(
+                        "The lease store failed its delayed startup check. Until it passes, this instance isn't ready"
+                                + " and claims no lease. {}",
+                        e.getMessage());
+            }
         } catch (LeaseStoreException | RuntimeException e) {
             logNoResult(e);
-            return false;
         }
-        return true;
     }
 
     private void logNoResult(Throwable cause) {

@@ -51,4 +51,7 @@ public interface StoreFactory {
                     .debug("A startup check can't read the store. The election reports that if it lasts", e);
         }
     }
+
+    /** Repeats the startup checks that haven't passed yet, and waits for them for a limited time. */
+    default void repeatOpenChecks() {}
 }

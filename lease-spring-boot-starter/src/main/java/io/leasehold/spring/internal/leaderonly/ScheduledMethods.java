@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.leaderonly;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.store.LeaseConfigurationException;
@@ -25,12 +26,15 @@ final class ScheduledMethods {
 
     private final EmbeddedValueResolver values;
     private final LeaseResolver leases;
+    private final SetupProblems problems;
     private final JobConfigurer configurer;
     private final Map<Class<?>, List<LeaderOnlyMethod>> byType = new ConcurrentHashMap<>();
     private final Map<LeaderOnlyMethod, Duration> catchUps = new ConcurrentHashMap<>();
     private final Map<LeaderOnlyMethod, CallLimit> limits = new ConcurrentHashMap<>();
 
-    ScheduledMethods(ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean records) {
+    ScheduledMethods(
+            ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean records, SetupProblems problems) {
+        this.problems = problems;
         this.values = new EmbeddedValueResolver(beans);
         this.leases = leases;
         // A registered singleton comes after the application's configurers, which may set the scheduler.
@@ -49,18 +53,21 @@ final class ScheduledMethods {
             LeaderOnly annotation = scheduled.contains(method)
                     ? method.annotation()
                     : AnnotatedElementUtils.findMergedAnnotation(method.method(), LeaderOnly.class);
-            Duration catchUp = parse(annotation, method.toString(), scheduled.contains(method));
-            if (catchUp != null) {
-                catchUps.put(method, catchUp);
-            }
+            problems.collect(() -> {
+                Duration catchUp = parse(annotation, method.toString(), scheduled.contains(method));
+                if (catchUp != null) {
+                    catchUps.put(method, catchUp);
+                }
+            });
             if (annotation != null && !annotation.stuckAfter().isEmpty()) {
-                limits.put(method, parseLimit(annotation.stuckAfter(), method.toString(), method.isAdvised()));
+                problems.collect(() ->
+                        limits.put(method, parseLimit(annotation.stuckAfter(), method.toString(), method.isAdvised())));
             }
         }
         LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
-        Duration unused = parse(ofType, type.getName(), !scheduled.isEmpty());
+        problems.collect(() -> parse(ofType, type.getName(), !scheduled.isEmpty()));
         if (ofType != null && !ofType.stuckAfter().isEmpty()) {
-            CallLimit unusedLimit = parseLimit(ofType.stuckAfter(), type.getName(), !scheduled.isEmpty());
+            problems.collect(() -> parseLimit(ofType.stuckAfter(), type.getName(), !scheduled.isEmpty()));
         }
         List<LeaderOnlyMethod> withOneTime =
                 methods.stream().filter(LeaderOnlyMethod::isScheduled).toList();
@@ -139,8 +146,8 @@ final class ScheduledMethods {
 
     /** To be called once all singletons exist and have all their advice. */
     void prepare() {
-        catchUps.keySet().forEach(this::leaseOf);
-        configurer.adviseAll();
+        catchUps.keySet().forEach(method -> problems.collect(() -> leaseOf(method)));
+        problems.collect(configurer::adviseAll);
     }
 
     private LeaseWork leaseOf(LeaderOnlyMethod method) {

@@ -5,6 +5,7 @@ import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -57,7 +58,10 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
         StreamLeases resolver = new StreamLeases(beans, leases.get(), partitioned);
         EventObserver observer = beans.getBeanProvider(EventObserver.class).getIfAvailable(() -> EventObserver.NONE);
         StreamBean.Setup setup = new StreamBean.Setup(Set.copyOf(names), runtime, readers(), observer);
-        streams = names.stream().map(name -> create(name, resolver, setup)).toList();
+        SetupProblems problems = SetupProblems.of(beans);
+        streams = names.stream()
+                .flatMap(name -> Stream.ofNullable(problems.attempt(() -> create(name, resolver, setup))))
+                .toList();
         runtime.repeat(() -> streams.forEach(StreamBean::poll), LeaseRuntime.POLL_INTERVAL, destroyed);
     }
 

@@ -89,6 +89,9 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         Class<?> type = AopUtils.getTargetClass(bean);
         String name = registry().jobBeans().nameOf(beanName, type);
         boolean annotated = registry().add(name, type);
+        if (registry().isUnguardable(type)) {
+            return bean;
+        }
         Object processed = super.postProcessAfterInitialization(bean, beanName);
         if (annotated) {
             advice().addLastCheck(processed);

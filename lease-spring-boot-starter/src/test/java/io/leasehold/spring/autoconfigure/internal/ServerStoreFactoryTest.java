@@ -14,11 +14,14 @@ import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** When the stores on a server are looked at. */
 class ServerStoreFactoryTest {
@@ -60,6 +63,18 @@ class ServerStoreFactoryTest {
         public String location() {
             return "nowhere";
         }
+    }
+
+    @BeforeEach
+    void setContext() {
+        GenericApplicationContext context = new GenericApplicationContext();
+        context.refresh();
+        stores.setApplicationContext(context);
+    }
+
+    @AfterEach
+    void endRetries() {
+        stores.destroy();
     }
 
     @Test

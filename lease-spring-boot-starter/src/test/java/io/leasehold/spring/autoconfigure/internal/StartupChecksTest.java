@@ -2,6 +2,8 @@ package io.leasehold.spring.autoconfigure.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.spring.internal.setup.LateRefusals;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
@@ -15,13 +17,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** A startup check without a result is repeated. */
 @ExtendWith(OutputCaptureExtension.class)
 class StartupChecksTest {
     private final Queue<Runnable> retries = new ArrayDeque<>();
     private final AtomicInteger attempts = new AtomicInteger();
-    private final StartupChecks checks = new StartupChecks(Duration.ofHours(1), retries::add);
+    private final SetupProblems problems = new SetupProblems();
+    private final LateRefusals late = new LateRefusals(emptyContext());
+    private final StartupChecks checks = new StartupChecks(Duration.ofHours(1), retries::add, late);
+
+    private static GenericApplicationContext emptyContext() {
+        GenericApplicationContext context = new GenericApplicationContext();
+        context.refresh();
+        return context;
+    }
+
+    private void run(StartupChecks with, List<StartupChecks.Check> first) {
+        with.run(first, List.of(), problems);
+    }
+
+    private static void refuse(String problem) {
+        throw new LeaseConfigurationException(problem, "Create it.");
+    }
 
     private void failTwice() throws LeaseStoreException {
         if (attempts.incrementAndGet() <= 2) {
@@ -33,7 +52,7 @@ class StartupChecksTest {
     void aCheckThatTimedOutIsRepeated(CapturedOutput output) {
         Thread test = Thread.currentThread();
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        new StartupChecks(Duration.ZERO, retries::add).run(List.of(() -> {
+        run(new StartupChecks(Duration.ZERO, retries::add, late), List.of(() -> {
             if (Thread.currentThread().equals(test)) {
                 throw new LeaseConfigurationException("There is no table.", "Create it.");
             }
@@ -42,14 +61,14 @@ class StartupChecksTest {
         answer.complete(true);
         retries.remove().run();
         assertThat(output).containsPattern("ERROR.*There is no table. Create it.");
-        assertThat(retries).isEmpty();
+        assertThat(late.reason()).contains("There is no table. Create it.");
     }
 
     @Test
     void theCauseBehindATimeoutIsLoggedOnce(CapturedOutput output) {
         Thread test = Thread.currentThread();
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        new StartupChecks(Duration.ZERO, retries::add).run(List.of(() -> {
+        run(new StartupChecks(Duration.ZERO, retries::add, late), List.of(() -> {
             if (Thread.currentThread().equals(test)) {
                 throw new LeaseStoreException("The certificate has expired");
             }
@@ -67,7 +86,7 @@ class StartupChecksTest {
     @Test
     void eachCheckRunsUntilItPasses() {
         List<String> passed = new ArrayList<>();
-        checks.run(List.of(() -> passed.add("first"), this::failTwice, () -> passed.add("last")));
+        run(checks, List.of(() -> passed.add("first"), this::failTwice, () -> passed.add("last")));
         retries.remove().run();
         retries.remove().run();
         assertThat(passed).containsExactly("first", "last");
@@ -77,7 +96,7 @@ class StartupChecksTest {
 
     @Test
     void aPausePutsTheRetriesOff() {
-        checks.run(List.of(this::failTwice));
+        run(checks, List.of(this::failTwice));
 
         checks.setPaused(true);
         retries.remove().run();
@@ -90,10 +109,56 @@ class StartupChecksTest {
 
     @Test
     void closingEndsTheRetries() {
-        checks.run(List.of(this::failTwice));
+        run(checks, List.of(this::failTwice));
         checks.close();
         retries.remove().run();
         assertThat(attempts).hasValue(1);
         assertThat(retries).isEmpty();
+    }
+
+    @Test
+    void allRefusalsAreFoundAtOnce() {
+        checks.run(
+                List.of(() -> refuse("No lease table."), () -> refuse("No state table.")),
+                List.of(() -> refuse("A consequence.")),
+                problems);
+
+        assertThat(problems.all())
+                .extracting(LeaseConfigurationException::problem)
+                .containsExactly("No lease table.", "No state table.");
+    }
+
+    @Test
+    void aLateRefusalIsLoggedOnceAndLastsUntilTheCheckPasses(CapturedOutput output) {
+        run(checks, List.of(() -> {
+            switch (attempts.incrementAndGet()) {
+                case 1, 4 -> throw new LeaseStoreException("The server is down");
+                case 2, 3 -> refuse("There is no table.");
+                default -> {}
+            }
+        }));
+        assertThat(late.reason()).isEmpty();
+
+        for (int i = 0; i < 3; i++) {
+            retries.remove().run();
+            assertThat(late.reason()).isPresent();
+        }
+        retries.remove().run();
+
+        assertThat(late.reason()).isEmpty();
+        assertThat(retries).isEmpty();
+        assertThat(problems.all()).isEmpty();
+        assertThat(output.getAll()).containsOnlyOnce("There is no table.");
+    }
+
+    @Test
+    void aClaimRepeatsOnlyTheOpenChecks() {
+        run(checks, List.of(this::failTwice));
+
+        for (int i = 0; i < 5; i++) {
+            checks.repeatBeforeClaim();
+        }
+
+        assertThat(attempts).hasValue(3);
     }
 }
