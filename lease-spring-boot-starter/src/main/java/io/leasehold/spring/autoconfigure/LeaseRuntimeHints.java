@@ -45,7 +45,8 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
             "org.springframework.test.context.TestContext",
             "org.springframework.transaction.support.TransactionSynchronizationManager",
-            "software.amazon.awssdk.services.s3.S3Client");
+            "software.amazon.awssdk.services.s3.S3Client",
+            "tools.jackson.databind.ObjectMapper");
 
     /** The getters that transaction fencing calls by reflection, keyed by their declaring type. */
     private static final Map<String, String> GETTERS = Map.of(

@@ -36,7 +36,10 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
             int maxSize,
             BatchSplitter splitter,
             ThrowingConsumer<? super List<T>> handler) {
-        super(owner, message -> handler.acceptWithException(new ArrayList<>(List.of(payloads.read(message)))));
+        super(
+                owner,
+                payloads,
+                message -> handler.acceptWithException(new ArrayList<>(List.of(payloads.read(message)))));
         this.payloads = payloads;
         this.handler = handler;
         this.runtime = LeaseRuntime.of(owner.context());

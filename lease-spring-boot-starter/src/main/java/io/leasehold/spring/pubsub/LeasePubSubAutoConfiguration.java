@@ -6,6 +6,7 @@ import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.HandlerSources;
+import io.leasehold.spring.internal.setup.SetupCheck;
 import java.util.Collection;
 import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -18,8 +19,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * Finds the {@link PubSubListenerContainer} beans, and lets {@code @LeaderOnly} on such a bean name its lease. Also keeps
- * the client usable in a shutdown.
+ * Finds the {@link PubSubListenerContainer} beans, and lets {@code @LeaderOnly} on such a bean name its lease. Also checks
+ * their mappers, and keeps the client usable in a shutdown.
  */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(PubSubTemplate.class)
@@ -39,6 +40,16 @@ final class LeasePubSubAutoConfiguration {
         return handler -> handler.isFactory() && beans.isTypeMatch(handler.beanName(), PubSubListenerContainer.class)
                 ? List.of(handler.beanName())
                 : List.of();
+    }
+
+    @Bean
+    @ConditionalOnBean(LeaderLifecycle.class)
+    @ConditionalOnMissingBean(name = "leasePubSubPayloadCheck")
+    SetupCheck leasePubSubPayloadCheck(ListableBeanFactory beans) {
+        return problems -> beans.getBeansOfType(PubSubListenerContainer.class, false, false)
+                .values()
+                .forEach(
+                        container -> problems.collect(() -> container.listener().checkPayloads()));
     }
 
     @Bean

@@ -46,6 +46,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     private final PubSubTemplate template;
     private final String subscriptionName;
+    private final Runnable payloadCheck;
     private final ThrowingConsumer<PubsubMessage> handler;
     private final ApplicationContext context;
     private final Subscription subscription;
@@ -64,10 +65,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     private @Nullable Subscriber subscriber;
 
-    PubSubListener(Owner owner, ThrowingConsumer<PubsubMessage> handler) {
+    PubSubListener(Owner owner, Payloads<?> payloads, ThrowingConsumer<PubsubMessage> handler) {
         super(owner.name(), owner.container());
         this.template = owner.template();
         this.subscriptionName = owner.subscription();
+        this.payloadCheck = payloads.check();
         this.handler = handler;
         this.context = owner.context();
         this.runtime = LeaseRuntime.of(context);
@@ -87,11 +89,18 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return subscribed;
     }
 
+    /** Throws a {@link LeaseConfigurationException} if no mapper fits the class of the payloads. */
+    void checkPayloads() {
+        payloadCheck.run();
+    }
+
     synchronized void subscribe() {
         if (subscribed) {
             return;
         }
         requireLease();
+        // No SetupCheck has run if the starter is turned off.
+        checkPayloads();
         subscription.beforeStart();
         if (followsLease) {
             backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);

@@ -114,10 +114,11 @@ class BootVersionApplicationCheck {
                         WithCustomers.class,
                         "spring.cloud.gcp.pubsub.emulator-host=" + server.address(),
                         "spring.jackson.property-naming-strategy=SNAKE_CASE")) {
-            server.publish("{\"number\":1,\"customer_name\":\"A\"}");
+            server.publish("{\"number\":1,\"customer_name\":\"A\",\"placed_at\":\"1970-01-01T00:00:00Z\",\"added\":1}");
 
             await().atMost(LIMIT).until(() -> server.acknowledged().size() == 1);
-            assertThat(instance.context().getBean(WithCustomers.class).saved).containsExactly(new Purchase(1, "A"));
+            assertThat(instance.context().getBean(WithCustomers.class).saved)
+                    .containsExactly(new Purchase(1, "A", Instant.EPOCH));
         }
     }
 
@@ -269,7 +270,7 @@ class BootVersionApplicationCheck {
         }
     }
 
-    record Purchase(long number, String customerName) {}
+    record Purchase(long number, String customerName, Instant placedAt) {}
 
     @EnableAutoConfiguration
     static class WithCustomers {

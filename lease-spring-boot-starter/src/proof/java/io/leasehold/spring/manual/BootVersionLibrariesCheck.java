@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.Mockito.mock;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -118,6 +119,7 @@ class BootVersionLibrariesCheck {
                     if (BOOT_3) {
                         assertThat(context)
                                 .getFailure()
+                                .rootCause()
                                 .hasMessageContainingAll("PubSubMessageConverter", "Spring Boot 3.5.13");
                     } else {
                         assertThat(context.getBean(PubSubListenerContainer.class)
@@ -131,7 +133,9 @@ class BootVersionLibrariesCheck {
     void aPubSubContainerNeedsOnlyAMapperOfJackson2() {
         record Trade(long number) {}
         standby.withPropertyValues("lease.listeners=")
-                .withBean(ObjectMapper.class, () -> new ObjectMapper())
+                .withBean(
+                        ObjectMapper.class,
+                        () -> new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES))
                 .withBean(
                         PubSubListenerContainer.class,
                         () -> new PubSubListenerContainer(mock(), "orders", Trade.class, order -> {}))

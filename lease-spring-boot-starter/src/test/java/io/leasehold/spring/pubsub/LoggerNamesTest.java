@@ -1,27 +1,18 @@
 package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.Mockito.mock;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
-import com.google.cloud.spring.pubsub.core.PubSubTemplate;
-import com.google.protobuf.ByteString;
-import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.TestClock;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.support.DefaultListableBeanFactory;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Applications configure the loggers by name, so a name stays if its class moves. */
 @NullMarked
@@ -39,16 +30,6 @@ class LoggerNamesTest {
         }
     };
 
-    /** Jackson 2 refuses a text in the list, and Jackson 3 skips the list. */
-    static final class Basket {
-        private final List<Integer> items = new ArrayList<>();
-
-        @JsonSerialize
-        public List<Integer> getItems() {
-            return items;
-        }
-    }
-
     @BeforeEach
     void capture() {
         events.start();
@@ -60,21 +41,6 @@ class LoggerNamesTest {
     void restore() {
         logger.setLevel(null);
         logger.detachAppender(events);
-    }
-
-    @Test
-    void theJsonReadersKeepTheirLoggers() {
-        DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
-        beans.registerSingleton("older", new ObjectMapper());
-        beans.registerSingleton("newer", new JsonMapper());
-        ByteString data = ByteString.copyFromUtf8("{\"items\":[\"tea\"]}");
-
-        Payloads.of(Basket.class, mock(PubSubTemplate.class), beans)
-                .read(PubsubMessage.newBuilder().setData(data).build());
-
-        assertThat(entries())
-                .containsExactly(
-                        "WARN io.leasehold.spring.pubsub.JsonReaders", "DEBUG io.leasehold.spring.pubsub.LostElements");
     }
 
     @Test

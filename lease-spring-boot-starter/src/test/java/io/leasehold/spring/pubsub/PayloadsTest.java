@@ -2,16 +2,14 @@ package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberTemplate;
 import com.google.cloud.spring.pubsub.support.converter.JacksonPubSubMessageConverter;
@@ -19,40 +17,47 @@ import com.google.cloud.spring.pubsub.support.converter.PubSubMessageConversionE
 import com.google.protobuf.ByteString;
 import com.google.pubsub.v1.PubsubMessage;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.beans.factory.support.DefaultListableBeanFactory;
-import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.OverridingClassLoader;
-import org.springframework.mock.env.MockEnvironment;
 import org.springframework.test.util.ReflectionTestUtils;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.json.JsonMapper;
 
-@ExtendWith(OutputCaptureExtension.class)
+@NullMarked
 class PayloadsTest {
-    private static final String JSON = "{\"customer_name\":\"A\"}";
+    @AutoClose
+    private final GenericApplicationContext context = new GenericApplicationContext();
 
-    private final DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
     private final PubSubTemplate template = mock();
-
-    record Order(String customerName) {}
 
     record Line(Integer unitPrice) {
         Line {
-            if (unitPrice != null && unitPrice < 0) {
+            if (unitPrice < 0) {
                 throw new IllegalArgumentException("confidential");
             }
+        }
+    }
+
+    static final class Open {
+        final Map<String, Line> others = new HashMap<>();
+
+        @JsonAnySetter
+        void put(String name, Line line) {
+            others.put(name, line);
         }
     }
 
@@ -60,92 +65,19 @@ class PayloadsTest {
             List<Line> lines,
             Map<String, Line> byName,
             @JsonProperty("at") Date sent,
-            List<Invoice> parts) {}
+            Open open) {}
 
-    @Test
-    void aMapperOfJackson2ReadsTheMessage() {
-        add(jackson2());
-
-        assertThat(read(Order.class, JSON)).isEqualTo(new Order("A"));
+    @BeforeEach
+    void start() {
+        TestPropertyValues.of("spring.jackson.deserialization.FAIL_ON_UNKNOWN_PROPERTIES=true")
+                .applyTo(context);
+        context.refresh();
     }
 
-    @Test
-    void jackson3ComesFirst() {
-        add(new ObjectMapper(), jackson3());
-
-        assertThat(read(Order.class, JSON)).isEqualTo(new Order("A"));
-    }
-
-    @Test
-    void aMapperOfJackson3NeedNotBeAJsonMapper() {
-        add(new tools.jackson.databind.ObjectMapper()
-                .rebuild()
-                .propertyNamingStrategy(new SnakeCaseStrategy())
-                .build());
-
-        assertThat(read(Order.class, JSON)).isEqualTo(new Order("A"));
-    }
-
-    @Test
-    void annotationsOfJackson2SelectItsMapper() {
-        @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
-        record Named(String customerName) {}
-        add(new ObjectMapper(), new JsonMapper());
-
-        assertThat(read(Named.class, JSON)).isEqualTo(new Named("A"));
-    }
-
-    @Test
-    void annotationsOfJackson3AreNotLeftToJackson2() {
-        @tools.jackson.databind.annotation.JsonNaming(SnakeCaseStrategy.class)
-        record Named(String customerName) {}
-        record Batch(List<Named> all) {}
-        add(new ObjectMapper());
-
-        assertThat(read(Batch.class, "{\"all\":[" + JSON + "]}").all()).containsExactly(new Named("A"));
-    }
-
-    @Test
-    @SuppressWarnings("serial")
-    void aMapperOfAnotherFormatDoesNotCount() {
-        add(jackson2(), new ObjectMapper(new JsonFactory() {
-            @Override
-            public String getFormatName() {
-                return "XML";
-            }
-        }));
-
-        assertThat(read(Order.class, JSON)).isEqualTo(new Order("A"));
-    }
-
-    @Test
-    void severalMappersNeedAPrimaryOne(CapturedOutput output) {
-        add(new ObjectMapper(), new ObjectMapper());
-        assertThat(read(Order.class, "{\"customerName\":\"A\"}")).isEqualTo(new Order("A"));
-
-        RootBeanDefinition primary = new RootBeanDefinition(ObjectMapper.class, PayloadsTest::jackson2);
-        primary.setPrimary(true);
-        beans.registerBeanDefinition("primary", primary);
-
-        assertThat(read(Order.class, JSON)).isEqualTo(new Order("A"));
-        assertThat(output).containsOnlyOnce("Mark one as @Primary");
-    }
-
-    @Test
-    void propertiesThatNoMapperHasCauseAWarning(CapturedOutput output) {
-        MockEnvironment environment = new MockEnvironment();
-        add(environment);
-        read(Order.class, JSON);
-        assertThat(output).doesNotContain("WARN");
-
-        environment.setProperty("spring.jackson.property-naming-strategy", "SNAKE_CASE");
-        read(Order.class, JSON);
-
-        assertThat(output).containsOnlyOnce("ignores spring.jackson.*");
-    }
-
-    @Test
-    void jackson2IsOptional() throws ClassNotFoundException {
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void eitherVersionOfJacksonIsEnough(int version) throws ClassNotFoundException {
+        String absent = version == 2 ? "tools\\.jackson\\..*" : "com\\.fasterxml\\.jackson\\.(core|databind).*";
         ClassLoader without = new OverridingClassLoader(getClass().getClassLoader()) {
             @Override
             protected boolean isEligibleForOverriding(String name) {
@@ -154,75 +86,83 @@ class PayloadsTest {
 
             @Override
             protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-                if (name.matches("com\\.fasterxml\\.jackson\\.(core|databind).*")) {
+                if (name.matches(absent)) {
                     throw new ClassNotFoundException(name);
                 }
                 return super.loadClass(name, resolve);
             }
         };
-        add(jackson3());
+        context.getBeanFactory().registerSingleton("mapper", version == 2 ? jackson2() : jackson3());
         Object payloads = Objects.requireNonNull(ReflectionTestUtils.<Object>invokeMethod(
-                without.loadClass(Payloads.class.getName()), "of", Order.class, template, beans));
+                without.loadClass(Payloads.class.getName()), "of", Line.class, "orders", template, context));
 
-        assertThat(ReflectionTestUtils.<Order>invokeMethod(payloads, "read", message(JSON)))
-                .isEqualTo(new Order("A"));
-        assertThatThrownBy(() -> ReflectionTestUtils.invokeMethod(payloads, "read", message("{")))
-                .isInstanceOf(PubSubMessageConversionException.class);
+        assertThat(ReflectionTestUtils.<Line>invokeMethod(payloads, "read", message("{'unit_price':1}")))
+                .isEqualTo(new Line(1));
+        assertThatExceptionOfType(PubSubMessageConversionException.class)
+                .isThrownBy(() -> ReflectionTestUtils.invokeMethod(payloads, "read", message("{'unit_price':[]}")))
+                .withMessageEndingWith("'unit_price'");
     }
 
-    static Stream<Arguments> failures() {
+    static Stream<Arguments> aFailureNamesTheFieldButNoData() {
         return Stream.of("2", "3", "converter")
                 .flatMap(reader -> Stream.of(
-                        arguments(reader, "confidential", "expected valid JSON"),
-                        arguments(reader, "['confidential']", "expected one JSON object"),
-                        arguments(reader, "{} {}", "expected one JSON object"),
-                        arguments(reader, "{'confidential':1}", "found an unknown field"),
-                        arguments(reader, "{'at':'confidential'}", "2000-12-31T23:59:59Z in the field 'at'"),
-                        arguments(reader, "{'lines':'confidential'}", "a JSON array in the field 'lines'"),
-                        arguments(reader, "{'lines':[{'unit_price':-1}]}", "refused the values in the field 'lines[]'"),
+                        arguments(reader, "confidential", "Exception"),
+                        arguments(reader, "['confidential']", "MismatchedInputException"),
+                        arguments(reader, "{'confidential':1}", "UnrecognizedPropertyException in the field '*'"),
+                        arguments(reader, "{'at':'confidential'}", "in the field 'at'"),
+                        arguments(reader, "{'lines':'confidential'}", "in the field 'lines'"),
                         arguments(
                                 reader,
-                                "{'lines':[{'unit_price':12345678901}]}",
-                                "an int in the field 'lines[].unit_price'"),
+                                "{'lines':[{'unit_price':-1}]}",
+                                "IllegalArgumentException in the field 'lines[]'"),
+                        arguments(
+                                reader, "{'lines':[{'unit_price':12345678901}]}", "in the field 'lines[].unit_price'"),
+                        arguments(
+                                reader,
+                                "{'open':{'confidential':{'unit_price':[]}}}",
+                                "in the field 'open.*.unit_price'"),
                         arguments(
                                 reader,
                                 "{'by_name':{'confidential':{'unit_price':'confidential'}}}",
-                                "an int in the field 'by_name.*.unit_price'")));
+                                "in the field 'by_name.*.unit_price'")));
     }
 
     @ParameterizedTest
-    @MethodSource("failures")
-    void aFailureNamesTheFieldAndTheFormButNoData(String reader, String json, String problem) {
+    @MethodSource
+    void aFailureNamesTheFieldButNoData(String reader, String json, String problem) {
         if (reader.equals("converter")) {
             PubSubSubscriberTemplate subscribers = mock();
             when(template.getPubSubSubscriberTemplate()).thenReturn(subscribers);
             when(subscribers.getMessageConverter()).thenReturn(new JacksonPubSubMessageConverter(jackson3()));
         } else {
-            add(
-                    reader.equals("2") ? jackson2() : jackson3(),
-                    new MockEnvironment()
-                            .withProperty("spring.jackson.deserialization.fail-on-unknown-properties", "true"));
+            context.getBeanFactory().registerSingleton("mapper", reader.equals("2") ? jackson2() : jackson3());
         }
 
         assertThatExceptionOfType(PubSubMessageConversionException.class)
-                .isThrownBy(() -> read(Invoice.class, json.replace('\'', '"')))
-                .withMessageContainingAll(Invoice.class.getName(), problem)
+                .isThrownBy(() -> read(json))
+                .withMessageContaining(Invoice.class.getName())
+                .withMessageEndingWith(problem)
                 .withMessageNotContaining("confidential")
                 .withNoCause();
     }
 
-    private void add(Object... all) {
-        for (Object bean : all) {
-            beans.registerSingleton("bean" + beans.getSingletonCount(), bean);
-        }
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aSecondObjectIsNotDropped(int version) {
+        context.getBeanFactory().registerSingleton("mapper", version == 2 ? jackson2() : jackson3());
+
+        assertThat(read("{'lines':[]}").lines()).isEmpty();
+        assertThatExceptionOfType(PubSubMessageConversionException.class).isThrownBy(() -> read("{} {}"));
     }
 
-    private <T> T read(Class<T> type, String json) {
-        return Payloads.of(type, template, beans).read(message(json));
+    private Invoice read(String json) {
+        return Payloads.of(Invoice.class, "orders", template, context).read(message(json));
     }
 
     private static PubsubMessage message(String json) {
-        return PubsubMessage.newBuilder().setData(ByteString.copyFromUtf8(json)).build();
+        return PubsubMessage.newBuilder()
+                .setData(ByteString.copyFromUtf8(json.replace('\'', '"')))
+                .build();
     }
 
     private static ObjectMapper jackson2() {
@@ -233,6 +173,7 @@ class PayloadsTest {
         return JsonMapper.builder()
                 .propertyNamingStrategy(new SnakeCaseStrategy())
                 .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .build();
     }
 }

@@ -140,7 +140,7 @@ class PubSubListenerContainerTest {
     }
 
     @Test
-    void aFunctionReadsAGenericTypeAndTheAttributes(CapturedOutput output) {
+    void aFunctionReadsAGenericTypeAndTheAttributes() {
         ThrowingFunction<PubsubMessage, ?> reader = message -> Map.entry(
                 message.getAttributesOrThrow("shop"),
                 snakeCase().readValue(message.getData().toByteArray(), new TypeReference<List<Order>>() {}));
@@ -150,7 +150,6 @@ class PubSubListenerContainerTest {
                     .isEqualTo("ack");
 
             assertThat(handled).containsExactly(Map.entry("north", List.of(new Order("tea"))));
-            assertThat(output).doesNotContain("reads Pub/Sub messages");
         });
     }
 

@@ -1,0 +1,43 @@
+package io.leasehold.spring.pubsub.internal.json;
+
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.function.ThrowingFunction;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+
+/** All use of Jackson 3, which an application on Spring Boot 3.5 may be unable to load. */
+record Jackson3(ObjectMapper mapper) implements JsonReaders.Mapper {
+
+    static Stream<JsonReaders.Mapper> beans(BeanFactory beans) {
+        return JsonReaders.candidates(
+                        beans.getBeanProvider(ObjectMapper.class),
+                        mapper -> "JSON".equals(mapper.tokenStreamFactory().getFormatName()))
+                .map(Jackson3::new);
+    }
+
+    static JsonReaders.Mapper withDefaults() {
+        return new Jackson3(new JsonMapper());
+    }
+
+    static String path(Throwable failure) {
+        return failure instanceof JacksonException jackson
+                ? jackson.getPath().stream()
+                        .map(step -> PayloadClasses.step(step.from(), step.getPropertyName()))
+                        .collect(Collectors.joining())
+                : "";
+    }
+
+    @Override
+    public int version() {
+        return 3;
+    }
+
+    @Override
+    public <T> ThrowingFunction<byte[], T> readerFor(Class<T> type) {
+        return mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)::readValue;
+    }
+}
