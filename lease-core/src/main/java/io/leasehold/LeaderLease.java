@@ -222,11 +222,12 @@ public final class LeaderLease implements AutoCloseable {
             return false;
         }
         term.capDrain(wait);
-        log().info(
-                        "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
-                        settings.name(),
-                        epoch,
-                        term.drainLimit());
+        Logger log = log();
+        log.info(
+                "Lease {}: epoch {} was told to step down, and waits up to {} for its work",
+                settings.name(),
+                epoch,
+                term.drainLimit());
         term.drain(SurrenderReason.STEPPED_DOWN);
         return true;
     }

@@ -51,7 +51,7 @@ class PublishedFilesIT {
         return variant.required("dependencies").valueStream();
     }
 
-    /** Java derived the same names from the files of the earlier releases, so an application's module descriptor stays valid. */
+    /** An application's module descriptor refers to these names. */
     @ParameterizedTest
     @CsvSource({
         "lease-core, '', lease.core",

@@ -144,7 +144,7 @@ function listeners(lease) {
   const {instance, listeners} = lease;
   const {running, stopped, inFlight, stage} = listeners;
   const leads = instance.role === 'leader';
-  const paused = [...listeners.messages ?? [], ...lease.streams]
+  const paused = [...listeners.messages, ...lease.streams]
     .filter(work => leads && (work.paused ?? isPaused(lease, work.name))).map(({name}) => name);
   const all = new Set([...running, ...stopped, ...paused]).size;
   const value = all === 0 ? 'None' : leads ? `${running.length} of ${all} run` : `0 of ${all} run`;
