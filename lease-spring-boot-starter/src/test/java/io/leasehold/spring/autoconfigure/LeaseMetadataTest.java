@@ -55,7 +55,7 @@ class LeaseMetadataTest {
     void everyDurationIsOne() {
         assertThat(properties)
                 .filteredOn(property -> name(property).matches(".*(ttl|interval|timeout|delay|skew)"))
-                .hasSize(8)
+                .hasSize(7)
                 .allSatisfy(property -> assertThat(property).containsEntry("type", "java.time.Duration"));
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -104,7 +104,7 @@ class SingleInstanceTest {
             })
     void aTestKeepsItsStateInMemoryIfTheDirectoryCannotBeCreated(String properties, CapturedOutput output) {
         String[] values = properties.replace("DIR", directory.toString()).split(",");
-        commit(alone().withPropertyValues(values), "none", "1", new AtomicLong());
+        commit(inTest().withPropertyValues(values), "none", "1", new AtomicLong());
 
         assertThat(output)
                 .containsOnlyOnce("kept in memory and lost with this process")
@@ -118,7 +118,7 @@ class SingleInstanceTest {
         String state = "lease.state.path=" + directory.resolve("state");
         commit(elected().withPropertyValues(state), "none", "1", epoch);
         commit(
-                alone().withPropertyValues(state, "lease.file.path=" + directory.resolve("volume/orders")),
+                inTest().withPropertyValues(state, "lease.file.path=" + directory.resolve("volume/orders")),
                 "1",
                 "2",
                 epoch);
@@ -127,7 +127,6 @@ class SingleInstanceTest {
     @Test
     void inProductionAMissingVolumeFailsTheStart() {
         alone().withPropertyValues("lease.file.path=" + directory.resolve("volume/orders"))
-                .withClassLoader(new FilteredClassLoader("org.springframework.test"))
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasMessageContainingAll("has no parent directory", "set lease.file.path to an empty value"));
@@ -233,6 +232,10 @@ class SingleInstanceTest {
                 .withConfiguration(AutoConfigurations.of(LeaseAutoConfiguration.class))
                 .withPropertyValues(PROPERTIES)
                 .withPropertyValues(path());
+    }
+
+    private static ApplicationContextRunner inTest() {
+        return alone().withBean(TestDetection.MARK, Object.class);
     }
 
     private static ApplicationContextRunner alone() {

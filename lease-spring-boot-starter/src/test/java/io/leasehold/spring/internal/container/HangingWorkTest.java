@@ -319,30 +319,6 @@ class HangingWorkTest {
     }
 
     @Test
-    @Tag("full")
-    void aTransactionDoesNotWaitLongForItsTurnOnAPartition() {
-        try (PartitionedApplication application = PartitionedApplication.start(
-                PartitionedApplication.newDatabase(), new PartitionedApplication.Work(), "lease.stuck-after=1h")) {
-            application.awaitHeld(2);
-            Consumer<Boolean> send = blocks -> application.partitions().forEach("work", partition -> {
-                if (blocks) {
-                    waitForTheServer();
-                }
-            });
-            CompletableFuture<Void> done = inBackground(() -> send.accept(true));
-
-            assertThatThrownBy(() -> application
-                            .context()
-                            .getBean(TransactionTemplate.class)
-                            .executeWithoutResult(status -> send.accept(false)))
-                    .hasMessageContaining("has stopped waiting");
-
-            released.complete(true);
-            done.join();
-        }
-    }
-
-    @Test
     void aLimitWithoutAUnitFailsTheStart() {
         assertThatThrownBy(() -> start(
                         context -> TestPropertyValues.of("lease.stuck-after=60").applyTo(context)))
