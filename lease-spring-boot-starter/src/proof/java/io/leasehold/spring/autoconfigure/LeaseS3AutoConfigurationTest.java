@@ -175,7 +175,7 @@ class LeaseS3AutoConfigurationTest {
                 await().untilAsserted(() -> assertThatThrownBy(context.getBean(LeaseStore.class)::check)
                         .hasMessageContaining("ignores the conditions"));
             } else {
-                assertThat(context).getFailure().hasMessageContaining("ignores the conditions");
+                assertThat(context).getFailure().cause().hasMessageContaining("ignores the conditions");
             }
         });
         assertThat(server.keys()).allMatch(key -> key.startsWith("leasehold/probes/"));

@@ -152,6 +152,7 @@ class BootVersionLibrariesCheck {
                     if (BOOT_3) {
                         assertThat(context)
                                 .getFailure()
+                                .cause()
                                 .hasMessageContainingAll(
                                         "'orders'", "Spring Boot 3.5", "isAutoStartup() returns false");
                     } else {

@@ -105,6 +105,7 @@ class ExistingTestsTest {
                 .withPropertyValues("lease.jdbc.initialize-schema=never")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .hasMessageContainingAll("There is no table leaders", "In a test, use @LeaseTest")
                         .hasMessageNotContainingAny("?", "SQL statement"));
     }

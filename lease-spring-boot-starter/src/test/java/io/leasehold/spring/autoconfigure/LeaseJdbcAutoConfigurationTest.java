@@ -166,7 +166,7 @@ class LeaseJdbcAutoConfigurationTest {
     @Test
     void aTableThatIsMissingEndsTheStartWithTheScriptsName() {
         bare.withPropertyValues("spring.datasource.url=" + database).run(context -> {
-            assertThat(context).getFailure().isInstanceOf(LeaseConfigurationException.class);
+            assertThat(context).getFailure().cause().isInstanceOf(LeaseConfigurationException.class);
             FailureAnalysis analysis =
                     new LeaseFailureAnalyzer().analyze(Objects.requireNonNull(context.getStartupFailure()));
             assertThat(Objects.requireNonNull(analysis).getDescription()).contains("jdbc:lease/orders");
@@ -179,8 +179,8 @@ class LeaseJdbcAutoConfigurationTest {
         bare.withInitializer(context ->
                         context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
                 .withPropertyValues("spring.datasource.url=" + database)
-                .run(context -> assertThat(context.getStartupFailure())
-                        .hasStackTraceContaining("io.leasehold.store.UnsuitableStoreException"));
+                .run(context ->
+                        assertThat(context.getStartupFailure()).hasStackTraceContaining("There is no table lease"));
     }
 
     @Test
@@ -193,6 +193,7 @@ class LeaseJdbcAutoConfigurationTest {
                         "spring.datasource.password=secret")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .isInstanceOf(LeaseConfigurationException.class)
                         .hasMessageContaining("Grant the user select, insert and update"));
     }

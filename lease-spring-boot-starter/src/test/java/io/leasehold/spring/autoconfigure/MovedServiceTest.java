@@ -91,7 +91,8 @@ class MovedServiceTest {
 
             for (String lease : List.of("old", "new")) {
                 service.with("file.path=~/" + lease, "state.path=~/other/empty")
-                        .run(context -> assertThat(context).getFailure().hasMessageContaining("lacks the checkpoints"));
+                        .run(context ->
+                                assertThat(context).getFailure().cause().hasMessageContaining("lacks the checkpoints"));
             }
         });
     }

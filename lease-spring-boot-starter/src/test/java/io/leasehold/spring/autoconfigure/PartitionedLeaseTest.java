@@ -255,6 +255,7 @@ class PartitionedLeaseTest {
         partitioned
                 .withBean(Poller.class)
                 .run(context -> assertThat(context.getStartupFailure())
+                        .cause()
                         .hasMessageContaining("poll needs a leader, and a lease with partitions has none"));
     }
 

@@ -287,6 +287,6 @@ class PropertySpellingTest {
     @Test
     void aMissingDirectoryNamesThePropertyThatPreventsItsCreation() {
         runner("lease.file.create=false", "lease.file.path=" + directory.resolve("missing"))
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("lease.file.create"));
+                .run(context -> assertThat(context).getFailure().cause().hasMessageContaining("lease.file.create"));
     }
 }

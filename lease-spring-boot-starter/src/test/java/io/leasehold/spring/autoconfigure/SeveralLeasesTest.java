@@ -206,6 +206,7 @@ class SeveralLeasesTest {
         runner().withPropertyValues("lease.leases.orders.listeners=first", "lease.leases.invoices.listeners=first")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .hasMessageContaining("The listener 'first' follows two leases")
                         .hasMessageContaining("orders")
                         .hasMessageContaining("invoices"));
@@ -228,7 +229,9 @@ class SeveralLeasesTest {
     @Test
     void theErrorForAnInvalidValueNamesThePropertyThatSetIt() {
         runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.ttl=soon")
-                .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("soon"));
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining("lease.leases.orders.ttl, set to 'soon'"));
         runner().withPropertyValues("lease.ttl=20s", "lease.leases.orders.renew-interval=19s")
                 .run(context -> assertThat(context)
                         .getFailure()

@@ -129,6 +129,7 @@ class SingleInstanceTest {
         alone().withPropertyValues("lease.file.path=" + directory.resolve("volume/orders"))
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .hasMessageContainingAll("has no parent directory", "set lease.file.path to an empty value"));
     }
 

@@ -85,6 +85,7 @@ class IntegrationSourcesTest {
 
         runner.run(context -> assertThat(context)
                 .getFailure()
+                .cause()
                 .hasMessageContaining("Activator.store: the source of its messages can't be found"));
         runner.withPropertyValues("lease.listeners=feed").run(context -> {
             assertThat(stopped(context)).containsExactly("feed");
@@ -110,6 +111,7 @@ class IntegrationSourcesTest {
                         "lease.store=none", "lease.leases.a.listeners=feed", "lease.leases.b.listeners=role:orders")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .hasMessageContaining("follows two leases")
                         .hasMessageContaining("shares an endpoint"));
     }

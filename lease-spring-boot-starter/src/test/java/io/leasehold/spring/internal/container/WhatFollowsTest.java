@@ -151,6 +151,7 @@ class WhatFollowsTest {
         twice.withPropertyValues("lease.listeners=audit")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .isInstanceOf(LeaseConfigurationException.class)
                         .hasMessageContaining("both named 'audit'"));
     }

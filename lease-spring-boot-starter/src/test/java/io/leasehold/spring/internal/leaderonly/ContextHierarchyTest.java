@@ -146,6 +146,7 @@ class ContextHierarchyTest {
                         .withParent(parent)
                         .run(child -> assertThat(child)
                                 .getFailure()
+                                .cause()
                                 .hasMessageContaining("Work would run on every instance")));
     }
 

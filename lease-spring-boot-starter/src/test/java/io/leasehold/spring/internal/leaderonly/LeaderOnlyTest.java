@@ -187,6 +187,7 @@ class LeaderOnlyTest {
                 .withBean(Work.class)
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .isInstanceOf(LeaseConfigurationException.class)
                         .hasMessageContaining("Work.")
                         .hasMessageContaining("names no lease"));
@@ -194,6 +195,7 @@ class LeaderOnlyTest {
                 .withPropertyValues("lease.name=invoices")
                 .run(context -> assertThat(context)
                         .getFailure()
+                        .cause()
                         .hasMessageContaining("names the lease 'orders', and the leases are [invoices]"));
     }
 

@@ -63,6 +63,7 @@ class TableMigrationsTest {
     void otherwiseTheStartupErrorNamesTheScript() {
         runner.run(context -> assertThat(context)
                 .getFailure()
+                .cause()
                 .hasMessageContainingAll("migrate-1-to-2-<database>.sql", "lease.jdbc.initialize-schema"));
     }
 
