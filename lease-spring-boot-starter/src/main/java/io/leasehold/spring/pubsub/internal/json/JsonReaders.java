@@ -34,7 +34,11 @@ public final class JsonReaders {
 
     private JsonReaders() {}
 
-    /** @throws LeaseConfigurationException with all reasons why the container needs a function instead */
+    /**
+     * Returns the reader of a type.
+     *
+     * @throws LeaseConfigurationException with all reasons why the container needs a function instead
+     */
     public static <T> ThrowingFunction<byte[], T> of(Class<T> type, String container, ApplicationContext context) {
         List<Mapper> beans = Stream.concat(
                         JACKSON_2 ? Jackson2.beans(context) : Stream.empty(),
