@@ -82,7 +82,7 @@ class RenamedFieldsTest {
                         + ": the stored Cursor lacks the field 'lastId' and has the unknown field 'id'."
                         + " If you have renamed a field, annotate it with @JsonProperty(\"<stored name>\"), which"
                         + " survives a rollback, unlike @JsonAlias. To drop a stored field and add another, see"
-                        + " \"Changing a record\" in checkpoints.md")
+                        + " \"Changing a record\" in lease-spring-boot-starter/docs/checkpoints.md")
                 .withNoCause();
     }
 

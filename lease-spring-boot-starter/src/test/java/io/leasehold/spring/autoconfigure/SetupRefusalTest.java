@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,7 @@ class SetupRefusalTest {
         List<String> messages = new ArrayList<>();
         runner.run(context -> {
             assertThat(context).hasFailed();
-            for (Throwable cause : Causes.of(context.getStartupFailure())) {
+            for (Throwable cause : Causes.of(Objects.requireNonNull(context.getStartupFailure()))) {
                 if (cause instanceof LeaseConfigurationException refusal) {
                     messages.add(refusal.getMessage());
                 }
