@@ -32,11 +32,6 @@ class JmsQueueTest extends ListenerContract {
     }
 
     @Test
-    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
-        aRefreshScopedListenerIsHeldBack(output);
-    }
-
-    @Test
     void aRefusedMessageComesAgainWhereTheClientAcknowledges(CapturedOutput output) {
         aRefusedMessageComesAgain(
                 output,

@@ -51,11 +51,6 @@ class KafkaTest extends ListenerContract {
     }
 
     @Test
-    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
-        aRefreshScopedListenerIsHeldBack(output);
-    }
-
-    @Test
     void aRefusedRecordIsNeitherSkippedNorSentElsewhere() {
         List<Object> recovered = new CopyOnWriteArrayList<>();
         CommonErrorHandler givesUpAtOnce =

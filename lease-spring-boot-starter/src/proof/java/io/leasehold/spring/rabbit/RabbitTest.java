@@ -51,11 +51,6 @@ class RabbitTest extends ListenerContract {
         super(RABBIT);
     }
 
-    @Test
-    void aStandbyHoldsBackARefreshScopedListener(CapturedOutput output) {
-        aRefreshScopedListenerIsHeldBack(output);
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"simple", "direct"})
     void aStandbyHandlesNoWaitingMessageWhenItsContextRestarts(String kind) {

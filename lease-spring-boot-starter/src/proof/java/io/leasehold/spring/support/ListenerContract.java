@@ -39,7 +39,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.EventListener;
@@ -582,33 +581,6 @@ public abstract class ListenerContract {
 
     static void awaitStarted(ListeningReplica replica) {
         await().until(() -> replica.listeners().stage() == Stage.STARTED);
-    }
-
-    /** For a technology whose listener is an annotated method of a bean {@code Orders}. */
-    protected final void aRefreshScopedListenerIsHeldBack(CapturedOutput output) {
-        ListeningReplica standby;
-        try (LeaderLease other = holdElsewhere()) {
-            publishOneMore();
-            standby = startWith(ListenerContract::scopeTheListener);
-            assertThat(standby.container().isRunning()).isFalse();
-            publishOneMore();
-            assertThatNothingReaches(standby);
-        }
-        handleOneMore(standby);
-        assertThat(output).contains("'orders' is created after the start");
-
-        standby.close();
-        handleOneMore(startWith(ListenerContract::scopeTheListener));
-    }
-
-    private static void scopeTheListener(GenericApplicationContext context) {
-        Stream.of(context.getBeanDefinitionNames())
-                .map(context::getBeanDefinition)
-                .filter(bean -> String.valueOf(bean.getBeanClassName()).endsWith("$Orders"))
-                .findFirst()
-                .orElseThrow()
-                .setScope("refresh");
-        context.registerBean(RefreshScope.class);
     }
 
     /** Also with properties of one technology that decide on what becomes of a refused message. */

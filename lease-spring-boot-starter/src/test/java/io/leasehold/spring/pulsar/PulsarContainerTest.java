@@ -28,11 +28,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.cloud.context.scope.refresh.RefreshScope;
-import org.springframework.pulsar.annotation.PulsarListener;
-import org.springframework.pulsar.config.ListenerContainerFactory;
-import org.springframework.pulsar.config.PulsarListenerEndpoint;
-import org.springframework.pulsar.config.PulsarListenerEndpointRegistry;
 import org.springframework.pulsar.core.PulsarConsumerFactory;
 import org.springframework.pulsar.listener.AbstractPulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.Acknowledgement;
@@ -41,7 +36,6 @@ import org.springframework.pulsar.listener.PulsarBatchAcknowledgingMessageListen
 import org.springframework.pulsar.listener.PulsarBatchMessageListener;
 import org.springframework.pulsar.listener.PulsarConsumerErrorHandler;
 import org.springframework.pulsar.listener.PulsarContainerProperties;
-import org.springframework.pulsar.listener.PulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
 @SuppressWarnings("unchecked")
@@ -74,42 +68,6 @@ class PulsarContainerTest {
             assertThat(handled).containsExactly("record");
         }
         assertThat(topic.isRunning()).isFalse();
-    }
-
-    @Test
-    void theListenerOfARefreshScopedBeanIsHeldBack() {
-        holdElsewhere();
-        Topic topic = new Topic(records());
-        try (Replica replica = Replica.start(store, context -> {
-            TestPropertyValues.of("lease.listeners=*").applyTo(context);
-            context.registerBean(RefreshScope.class);
-            context.registerBean(PulsarListenerEndpointRegistry.class);
-            context.registerBean(
-                    Scoped.class,
-                    () -> new Scoped(context.getBean(PulsarListenerEndpointRegistry.class), topic),
-                    bean -> bean.setScope("refresh"));
-        })) {
-            assertThat(topic.isRunning()).isFalse();
-            await().until(() -> replica.listeners().stopped().contains("orders"));
-
-            other.close();
-            await().until(topic::isRunning);
-        }
-    }
-
-    /** Registers its container as Spring's post-processor does, which needs the whole Pulsar client. */
-    static final class Scoped {
-        private Scoped(PulsarListenerEndpointRegistry registry, Topic topic) {
-            PulsarListenerEndpoint endpoint = mock();
-            when(endpoint.getId()).thenReturn("orders");
-            when(endpoint.getSubscriptionName()).thenReturn("shop");
-            ListenerContainerFactory<PulsarMessageListenerContainer, PulsarListenerEndpoint> factory = mock();
-            when(factory.createRegisteredContainer(endpoint)).thenReturn(topic);
-            registry.registerListenerContainer(endpoint, factory, true);
-        }
-
-        @PulsarListener(topics = "orders")
-        public void receive(String order) {}
     }
 
     @Test

@@ -1,27 +1,24 @@
 package io.leasehold.spring.refresh;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.job.JobCluster.Work;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.aopalliance.intercept.MethodInterceptor;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.NullMarked;
-import org.springframework.aop.ProxyMethodInvocation;
-import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 
-/** The beans of {@link RefreshTest}. Unless a property says otherwise, their jobs run at 02:00. */
+/** The beans of {@link RefreshTest}. Their jobs run at 02:00. */
 @NullMarked
 final class RefreshedJobs {
-    private static final String CRON = "${report.cron:0 0 2 * * *}";
+    private static final String CRON = "0 0 2 * * *";
 
     private RefreshedJobs() {}
 
@@ -58,47 +55,8 @@ final class RefreshedJobs {
     @RefreshScope
     static class ScopedCron extends Cron {}
 
-    @RefreshScope
-    static class ScopedCatchUp extends CatchUp {}
-
     @ConfigurationProperties("report")
     static class BoundCron extends Cron {}
-
-    @ConfigurationProperties("report")
-    static class BoundCatchUp extends CatchUp {}
-
-    @RefreshScope
-    static class Overlapping extends Job {
-        @Override
-        @LeaderOnly(catchUp = "6h", allowOverlap = true)
-        @Transactional
-        @Scheduled(cron = CRON, zone = "UTC")
-        public void run() throws Exception {
-            work.run();
-        }
-    }
-
-    /** Like {@code @Async} with {@code @Retryable}, but the test decides when the first call gets its second attempt. */
-    static class LateRetry implements BeanPostProcessor {
-        private final List<MethodInvocation> calls = new CopyOnWriteArrayList<>();
-
-        @Override
-        public Object postProcessAfterInitialization(Object bean, String name) {
-            if (name.equals("scopedTarget.job") && bean instanceof Advised proxy) {
-                proxy.addAdvice(0, (MethodInterceptor) call -> {
-                    if (call.getMethod().getName().equals("run")) {
-                        calls.add(((ProxyMethodInvocation) call).invocableClone());
-                    }
-                    return call.proceed();
-                });
-            }
-            return bean;
-        }
-
-        void attempt() throws Throwable {
-            calls.get(0).proceed();
-        }
-    }
 
     @Scope("prototype")
     static class Prototype extends Cron {}
@@ -106,45 +64,93 @@ final class RefreshedJobs {
     @Scope("thread")
     static class PerThread extends Cron {}
 
-    @RefreshScope
-    static class ScopedPoller extends Job {
+    @Scope(value = "thread", proxyMode = ScopedProxyMode.TARGET_CLASS)
+    static class ProxiedCatchUp extends CatchUp {}
+
+    static class Poller extends Job {
         @Override
         @LeaderOnly
-        @Transactional
-        @Scheduled(fixedDelayString = "${report.delay:PT1H}")
+        @Scheduled(fixedDelayString = "P1D", initialDelayString = "PT2H")
         public void run() throws Exception {
             work.run();
         }
     }
 
     @RefreshScope
-    static class DelayedPoller extends Job {
+    @LeaderOnly
+    static class AnnotatedClass extends Job {
         @Override
-        @LeaderOnly
-        @Scheduled(fixedDelayString = "P1D", initialDelayString = "${report.first:PT2H}")
-        public void run() throws Exception {
-            work.run();
-        }
-    }
-
-    /** At startup, Spring schedules the cron expressions first. Later, it follows the order of the annotations. */
-    @ConfigurationProperties("report")
-    static class SeveralSchedules extends Job {
-        @Override
-        @LeaderOnly
-        @Scheduled(fixedDelayString = "P1D", initialDelayString = "PT5H")
         @Scheduled(cron = CRON, zone = "UTC")
-        @Scheduled(cron = "0 0 3 * * *", zone = "UTC")
         public void run() throws Exception {
             work.run();
         }
     }
 
-    @ConfigurationProperties("report")
-    static class WithOrdinaryTask extends Cron {
-        @Scheduled(cron = "0 0 1 * * *", zone = "UTC")
-        public void onEveryInstance() throws Exception {
+    /** The declared type has no job. */
+    static class Hidden {
+        @Bean
+        @RefreshScope
+        Job report() {
+            return new Cron();
+        }
+    }
+
+    static class HiddenAndLazy {
+        @Bean
+        @Lazy
+        @RefreshScope
+        Job report() {
+            return new Cron();
+        }
+    }
+
+    static class BoundByItsMethod {
+        @Bean
+        @ConfigurationProperties("report")
+        Job report() {
+            return new Cron();
+        }
+    }
+
+    @RefreshScope
+    static class ScopedStream implements LeaderStream {
+        @Override
+        public void read(Reading reading) {}
+    }
+
+    @RefreshScope
+    static class OnEveryInstance extends Job {
+        @Override
+        @Scheduled(cron = CRON, zone = "UTC")
+        public void run() throws Exception {
             work.run();
+        }
+    }
+
+    static class Unscheduled extends Job {
+        @Override
+        @LeaderOnly
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @RefreshScope
+    static class ScopedMethod extends Unscheduled {}
+
+    @ConfigurationProperties("report")
+    static class BoundMethod extends Unscheduled {}
+
+    @ConfigurationProperties("report")
+    static class BoundSettings {
+        private int size = 1;
+
+        public int getSize() {
+            return size;
+        }
+
+        public void setSize(int size) {
+            this.size = size;
         }
     }
 

@@ -84,7 +84,7 @@ final class Application {
             }
         }
         if (scenario.has(Choice.REFRESH)) {
-            Refresh.scopeJobs(context, scenario);
+            Refresh.register(context);
         }
         TestPropertyValues.of(properties).applyTo(context);
         context.register(STARTER);
@@ -151,6 +151,7 @@ final class Application {
 
         void runJob() throws Exception {
             Instance instance = worker.instance();
+            Refresh.readSettings(instance);
             AtomicInteger running = worker.runningCallsOf(work);
             if (running.incrementAndGet() > 1) {
                 instance.world.history.violation("Safety: " + work + " overlaps itself on " + instance);

@@ -178,10 +178,7 @@ final class Checker {
             for (int time = Work.JOB_PERIOD; time < history.now; time += Work.JOB_PERIOD) {
                 boolean led = history.isLed(work, time - 1) && history.isLed(work, time);
                 require(
-                        !led
-                                || world.operator.mayBePaused(work, time, time)
-                                || history.withoutBeans.get(time)
-                                || isRunning(attempts, time),
+                        !led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time),
                         "Progress: %s hasn't run at %d",
                         work,
                         time);

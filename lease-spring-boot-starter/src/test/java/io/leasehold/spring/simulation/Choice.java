@@ -56,7 +56,7 @@ enum Choice {
     PAUSE(Kind.EVENT),
     /** An operator asks for a run of a job, and repeats the request until it has completed. */
     RUN(Kind.EVENT),
-    /** Spring Cloud destroys the jobs' beans, which have the refresh scope in such a scenario. */
+    /** Spring Cloud destroys the refresh-scoped settings that the jobs read. */
     REFRESH(Kind.EVENT),
 
     BYSTANDERS(Kind.ALWAYS);

@@ -81,9 +81,6 @@ final class History extends AppenderBase<ILoggingEvent> implements AutoCloseable
     /** Those of them in which that instance alone had lost the work's source. */
     final Map<Work, BitSet> withoutSource = new HashMap<>();
 
-    /** The seconds between a refresh and the next use of the jobs' beans. */
-    final BitSet withoutBeans = new BitSet();
-
     /** When each term was first seen. */
     final Map<String, Integer> terms = new HashMap<>();
 

@@ -206,12 +206,9 @@ final class Simulation {
 
     private int refresh(List<Instance> affected) {
         passUntil(() -> affected.stream().allMatch(Instance::isAwake), PATIENCE);
-        affected.forEach(Refresh::destroyBeans);
+        affected.forEach(Refresh::begin);
         settle();
-        int unused = random.nextInt(Refresh.MAX_UNUSED + 1);
-        history.withoutBeans.set(history.now + 1, history.now + 1 + unused);
-        pass(unused);
-        affected.forEach(Refresh::useBeans);
+        pass(random.nextInt(4));
         affected.forEach(instance -> awaitOperations(instance, "refreshes its beans"));
         return 0;
     }

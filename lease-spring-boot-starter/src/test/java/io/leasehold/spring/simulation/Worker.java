@@ -76,7 +76,6 @@ class Worker {
         return instance;
     }
 
-    /** The count isn't in the job's bean, because a refresh replaces that bean. */
     AtomicInteger runningCallsOf(Work job) {
         return runningCalls.computeIfAbsent(job, first -> new AtomicInteger());
     }

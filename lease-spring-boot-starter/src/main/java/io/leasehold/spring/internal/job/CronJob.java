@@ -26,32 +26,21 @@ final class CronJob extends ScheduledJob {
 
     private final AtomicBoolean postponed = new AtomicBoolean();
 
-    /** Counts the starts, so that a call from before the last start schedules no further time. */
-    private long generation;
-
     CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         super(control, scheduler, clock);
         this.firstTime = firstTime;
     }
 
-    synchronized void start() {
+    void start() {
         Trigger trigger = ((Schedule.Cron) control.schedule()).trigger();
-        generation++;
-        // A call that only waits for a thread still runs.
-        if (!timer.isDue()) {
-            timer.cancelNext();
-        }
-        scheduleOne(generation, trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
+        scheduleOne(trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
     }
 
     /**
      * Each time gets a task of its own, because a call can come early, late or not at all. The scheduler asks the task's trigger
      * again when it would ask Spring's trigger, and that schedules the next task.
      */
-    private synchronized void scheduleOne(long own, Trigger trigger, @Nullable Instant time) {
-        if (own != generation) {
-            return;
-        }
+    private synchronized void scheduleOne(Trigger trigger, @Nullable Instant time) {
         if (time == null || timer.isCancelled()) {
             timer.setNext(null, null);
             return;
@@ -62,7 +51,7 @@ final class CronJob extends ScheduledJob {
                 return time;
             }
             if (!followed.getAndSet(true)) {
-                scheduleOne(own, trigger, trigger.nextExecution(context));
+                scheduleOne(trigger, trigger.nextExecution(context));
             }
             return null;
         }));
@@ -97,21 +86,6 @@ final class CronJob extends ScheduledJob {
             }
         } finally {
             called.remove(time);
-        }
-    }
-
-    @Override
-    void onNewBean(Change change, @Nullable Lease term) {
-        if (change == Change.NONE) {
-            return;
-        }
-        if (change == Change.NEW_SCHEDULE) {
-            firstTime.reschedule(control.schedule(), clock.instant());
-        }
-        start();
-        // The time of a run in progress would be reported as missed.
-        if (term != null && (recorder.current() == null || recorder.isIdleIn(term))) {
-            onTerm(term);
         }
     }
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class FirstTime {
     private final JobRecorder recorder;
     private final LeaseJobs jobs;
-    private Schedule schedule;
-    private Instant time;
+    private final Schedule schedule;
+    private final Instant time;
     private boolean hasLed;
 
     FirstTime(JobRecorder recorder, Schedule schedule, LeaseJobs jobs, Instant start) {
@@ -25,11 +25,6 @@ final class FirstTime {
         this.schedule = schedule;
         this.jobs = jobs;
         this.time = schedule.first(start);
-    }
-
-    void reschedule(Schedule next, Instant now) {
-        schedule = next;
-        time = next.first(now);
     }
 
     /**

@@ -4,7 +4,6 @@ import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Clock;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,12 +23,6 @@ final class IntervalJob extends ScheduledJob {
     private long generation;
 
     private boolean called;
-    private Instant lastCall = Instant.MIN;
-
-    /** When the last call returned. Null during a call. */
-    private @Nullable Instant lastReturn = Instant.MIN;
-
-    private boolean resumesAfterCall;
 
     /** Whether this instance was the leader at its first call. Such a start begins with a run, whatever the record says. */
     private boolean startedAsLeader;
@@ -47,71 +40,20 @@ final class IntervalJob extends ScheduledJob {
 
     /** Starts the timer as Spring has asked for it. */
     void start() {
-        long own = reset();
-        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own))));
-    }
-
-    private synchronized long reset() {
-        timer.cancelNext();
-        called = false;
-        resumesAfterCall = false;
-        startedAsLeader = false;
-        ranIn = null;
-        return ++generation;
-    }
-
-    /** Only a new schedule starts afresh. Otherwise refreshes would add runs, or keep extending the initial delay. */
-    @Override
-    void onNewBean(Change change, @Nullable Lease term) {
-        if (change == Change.NEW_SCHEDULE) {
-            start();
-        } else if (change == Change.CANCELLED) {
-            resume();
-        }
-        if (change == Change.NEW_SCHEDULE || recorder.current() == null) {
-            onTerm(term);
-        }
-    }
-
-    private synchronized void resume() {
-        resumesAfterCall = lastReturn == null && !schedule().isFixedRate();
-        if (resumesAfterCall) {
-            return;
-        }
-        long own = generation;
-        Instant now = clock.instant();
-        Instant due = timer.next();
-        if (due == null || !due.isAfter(now)) {
-            // A timer that was cancelled during a call still shows the time of that call.
-            due = schedule().after(lastCall, Objects.requireNonNullElse(lastReturn, now));
-        }
-        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(own)), due.isBefore(now) ? now : due));
+        timer.follow(schedule().submit(scheduler, task.forScheduler(() -> call(0))));
     }
 
     private void call(long byTimer) {
         noteCall();
-        try {
-            // A preparation is followed by onTerm, which restarts the timer.
-            if (!isCancelled() && task.endOfPreparation() == null) {
-                control.runWithoutCatchUp(clock.instant(), term -> admit(byTimer, term));
-            }
-        } finally {
-            noteReturn();
+        // A preparation is followed by onTerm, which restarts the timer.
+        if (!isCancelled() && task.endOfPreparation() == null) {
+            control.runWithoutCatchUp(clock.instant(), term -> admit(byTimer, term));
         }
     }
 
     private synchronized void noteCall() {
         startedAsLeader |= !called && leads.getAsBoolean();
         called = true;
-        lastCall = clock.instant();
-        lastReturn = null;
-    }
-
-    private synchronized void noteReturn() {
-        lastReturn = clock.instant();
-        if (resumesAfterCall && !isCancelled()) {
-            resume();
-        }
     }
 
     /** A call can arrive while a term begins. It either runs and keeps its timer, or is skipped for the new timer's call. */

@@ -36,12 +36,10 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private final OneTimeJobs oneTime = new OneTimeJobs();
     private final Map<String, List<MethodSchedules>> byTask = new HashMap<>();
 
-    /** A scope can replace a bean, and with it the bean's schedules. */
+    /** The schedules of each bean's latest instance. */
     private final Map<String, MethodSchedules> byName = new ConcurrentHashMap<>();
 
-    private final Map<String, Map<Integer, JobSlot>> slotsByName = new ConcurrentHashMap<>();
-
-    /** The late beans by their creating thread and task. After a refresh, requests can create several at once. */
+    /** The late beans by their creating thread and task. Several threads can create such beans at once. */
     private final Map<Thread, Map<String, MethodSchedules>> lateByThread = new WeakHashMap<>();
 
     private @Nullable ScheduledTaskRegistrar registrar;
@@ -55,20 +53,14 @@ public final class JobConfigurer implements SchedulingConfigurer {
         this.closed = closed;
     }
 
-    /**
-     * To be called just before Spring creates the method's tasks.
-     *
-     * @param sharesJobs whether all instances with the bean's name have the same jobs
-     */
-    public void add(JobMethod method, boolean sharesJobs) {
+    /** To be called just before Spring creates the method's tasks. */
+    public void add(JobMethod method) {
         oneTime.add(method);
         if (method.schedules() == 0) {
             install();
             return;
         }
-        Map<Integer, JobSlot> fresh = new ConcurrentHashMap<>();
-        MethodSchedules schedules = new MethodSchedules(
-                method, sharesJobs ? slotsByName.computeIfAbsent(method.name(), name -> fresh) : fresh);
+        MethodSchedules schedules = new MethodSchedules(method);
         if (register(schedules)) {
             resolve(schedules, false);
         }
@@ -96,15 +88,14 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private void resolve(MethodSchedules schedules, boolean cronFirst) {
         JobMethod method = schedules.method();
         BooleanSupplier cancelled = () -> closed.getAsBoolean() || !schedules.equals(byName.get(method.name()));
-        schedules.resolve(values, cronFirst).forEach((number, slot) -> {
+        for (int number : schedules.resolve(values, cronFirst)) {
             if (method.lease() != null) {
-                slot.switchOff(
-                        method.lease().get().jobs(),
-                        method,
-                        number,
-                        name -> new DisabledJob(schedules, name, cancelled));
+                DisabledJob unused = method.lease()
+                        .get()
+                        .jobs()
+                        .add(method.name(), number, name -> new DisabledJob(schedules, name, cancelled));
             }
-        });
+        }
     }
 
     /** Changes the proxies before the application uses them. */

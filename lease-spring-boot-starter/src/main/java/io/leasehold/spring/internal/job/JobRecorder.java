@@ -28,8 +28,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     private final String name;
     private final RecordEntry entry;
-    private volatile Schedule schedule;
-    private volatile Mode mode;
+    private final Schedule schedule;
+    private final Mode mode;
     private final Clock clock;
     private final RunCounts counts;
     private final Object writing = new Object();
@@ -46,9 +46,6 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     /** The latest time that has found the method running, until that run ends. */
     private @Nullable Instant skipped;
-
-    /** When the schedule has changed. Null once the record has the new schedule, which waits for a run's end. */
-    private @Nullable Instant changed;
 
     JobRecorder(RecordEntry entry, Schedule schedule, Mode mode, Clock clock, CallLimit limit) {
         this.name = entry.name();
@@ -93,30 +90,6 @@ final class JobRecorder implements LeaseJobs.Recorder {
             }
         }
         return opened;
-    }
-
-    /** Keeps the completed runs and the counts. The record is written by the run in progress, or by {@link #beginTerm}. */
-    synchronized void reschedule(Schedule next, Mode nextMode) {
-        schedule = next;
-        mode = nextMode;
-        unwritten &= isStored();
-        changed = clock.instant();
-        if (!counts.isRunning()) {
-            followChange();
-        }
-    }
-
-    private void followChange() {
-        if (record != null && changed != null) {
-            record = adapted(record);
-        }
-        changed = null;
-    }
-
-    private JobRecord adapted(JobRecord before) {
-        return changed == null
-                ? before
-                : before.withSchedule(schedule.id(), schedule.afterChange(before, changed), clock.instant());
     }
 
     /** The record stays as it is. A write could fail the application's transactions, or hide a run that is really missed. */
@@ -255,9 +228,6 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     private synchronized void count(boolean failed) {
         counts.end(clock.instant(), failed);
-        // The schedule can change while the run's record is being written.
-        unwritten |= changed != null && isStored();
-        followChange();
         warnOfFutureRun();
     }
 
@@ -273,7 +243,6 @@ final class JobRecorder implements LeaseJobs.Recorder {
         } else {
             record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run);
         }
-        followChange();
         return failed;
     }
 
@@ -284,8 +253,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
         // An overtaken run changes only the field "updated", which later shows whether it has committed.
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
-                : adapted(before.withCompletion(
-                        run, run.request() == null ? following(time, now) : schedule.after(time, now), now));
+                : before.withCompletion(
+                        run, run.request() == null ? following(time, now) : schedule.after(time, now), now);
     }
 
     /** Asynchronous runs can end in any order. */
@@ -334,7 +303,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         }
     }
 
-    synchronized boolean isIdleIn(Lease current) {
+    private synchronized boolean isIdleIn(Lease current) {
         return !counts.isRunning() && current.equals(term);
     }
 

@@ -93,9 +93,8 @@ final class JobScheduler implements TaskScheduler {
         Schedule schedule = times.apply(clock);
         Mode mode = method.catchUp() == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
-        return schedules
-                .takeSlot(schedule)
-                .schedule(lease.jobs(), definition, name -> create(definition, schedules.entry(name), clock))
+        return lease.jobs()
+                .add(method.name(), 1, name -> create(definition, schedules.entry(name), clock))
                 .timer
                 .future();
     }

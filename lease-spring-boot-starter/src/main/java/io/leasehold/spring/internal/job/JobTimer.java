@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The task that a job currently has in the scheduler, and the future through which Spring cancels it. Thread-safe. */
 final class JobTimer {
-    private volatile Handle handle = new Handle();
+    private final Handle handle = new Handle();
     private final Clock clock;
     private volatile @Nullable Future<?> pending;
     private volatile Supplier<@Nullable Instant> next = () -> null;
@@ -56,7 +56,6 @@ final class JobTimer {
         return pending instanceof ScheduledFuture<?> task && !task.isDone() && task.getDelay(TimeUnit.MILLISECONDS) < 0;
     }
 
-    /** The future for the current instance of the job's bean. */
     ScheduledFuture<?> future() {
         return handle;
     }
@@ -65,27 +64,15 @@ final class JobTimer {
         return handle.isCancelled();
     }
 
-    /** Replaces the future, so that the bean's earlier instance can't cancel the job. Returns whether the old future was cancelled. */
-    synchronized boolean reopen() {
-        boolean wasCancelled = isCancelled();
-        handle = new Handle();
-        return wasCancelled;
-    }
-
     private final class Handle extends CompletableFuture<Void> implements ScheduledFuture<Void> {
         @Override
         public boolean cancel(boolean mayInterruptIfRunning) {
-            synchronized (JobTimer.this) {
-                if (!equals(handle) && LeftoverTasks.areBeingCancelled()) {
-                    return false;
-                }
-                boolean cancelled = super.cancel(mayInterruptIfRunning);
-                Future<?> run = pending;
-                if (run != null && equals(handle)) {
-                    run.cancel(mayInterruptIfRunning);
-                }
-                return cancelled;
+            boolean cancelled = super.cancel(mayInterruptIfRunning);
+            Future<?> run = pending;
+            if (run != null) {
+                run.cancel(mayInterruptIfRunning);
             }
+            return cancelled;
         }
 
         @Override

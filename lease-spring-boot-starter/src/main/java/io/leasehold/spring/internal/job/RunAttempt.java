@@ -8,7 +8,6 @@ import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.time.Instant;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,9 +23,6 @@ public final class RunAttempt {
 
     private final JobRecorder recorder;
     private final ScheduledRun run;
-
-    /** Whether this attempt's bean is cancelled. {@code @Retryable} can retry on the bean of an earlier call. */
-    private final BooleanSupplier beanCancelled;
 
     /** The evidence for a retry, or null unless {@link RunPolicy#retriesStoreFailures()}. */
     private final @Nullable StoreFailures storeFailures;
@@ -46,14 +42,9 @@ public final class RunAttempt {
     /** Whether an executor has rejected the call that was to follow this attempt. */
     private volatile boolean rejected;
 
-    RunAttempt(
-            JobRecorder recorder,
-            ScheduledRun run,
-            BooleanSupplier beanCancelled,
-            @Nullable StoreFailures storeFailures) {
+    RunAttempt(JobRecorder recorder, ScheduledRun run, @Nullable StoreFailures storeFailures) {
         this.recorder = recorder;
         this.run = run;
-        this.beanCancelled = beanCancelled;
         this.storeFailures = storeFailures;
     }
 
@@ -137,7 +128,7 @@ public final class RunAttempt {
     }
 
     private boolean isCutOff(Lease term) {
-        return term.isSurrendering() || hasLostItsBean();
+        return term.isSurrendering() || run.isCancelled();
     }
 
     /** To be called before a retry. An attempt can succeed although it throws an exception during or after its commit. */
@@ -173,27 +164,16 @@ public final class RunAttempt {
         return rejected;
     }
 
-    boolean hasLostItsBean() {
-        return beanCancelled.getAsBoolean();
-    }
-
     boolean isRetryable() {
         return retryable.get();
     }
 
-    /**
-     * Whether the attempt has failed because of the store, or on a bean that is destroyed by now. A bean's
-     * {@code @PreDestroy} can break the attempt before Spring cancels the task. True only once.
-     */
+    /** Whether the attempt has failed because of the store, or its successor was rejected. True only once. */
     boolean claimRetry() {
-        return (failedByStore || ((rejected || hasLostItsBean()) && !recorder.hasCompleted(run.time())))
-                && retryable.getAndSet(false);
+        return (failedByStore || (rejected && !recorder.hasCompleted(run.time()))) && retryable.getAndSet(false);
     }
 
     String reasonForRetry() {
-        if (rejected) {
-            return "was rejected by its executor";
-        }
-        return hasLostItsBean() ? "failed on a replaced bean" : "failed because of its database or the store";
+        return rejected ? "was rejected by its executor" : "failed because of its database or the store";
     }
 }

@@ -58,7 +58,7 @@ public final class TestRuns {
                     JobRecorder.Mode.IN_MEMORY,
                     Clock.systemUTC(),
                     new CallLimit(null));
-            new ScheduledRun(recorder, null, time, new TestPolicy()).attachTo(invocation, () -> false);
+            new ScheduledRun(recorder, null, time, new TestPolicy()).attachTo(invocation);
         }
     }
 

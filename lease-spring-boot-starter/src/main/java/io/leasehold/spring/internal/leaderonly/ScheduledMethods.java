@@ -124,23 +124,17 @@ final class ScheduledMethods {
         }
     }
 
-    boolean areIn(Class<?> type) {
-        return byType.containsKey(type);
-    }
-
     /** @param bean with its advice */
-    void add(String name, Object bean, Class<?> type, boolean sharesJobs) {
+    void add(String name, Object bean, Class<?> type) {
         for (LeaderOnlyMethod method : byType.getOrDefault(type, List.of())) {
-            configurer.add(
-                    new JobMethod(
-                            name,
-                            bean,
-                            method.method(),
-                            method.schedules(),
-                            method.isAdvised() ? () -> leaseOf(method) : null,
-                            catchUps.get(method),
-                            limitOf(method)),
-                    sharesJobs);
+            configurer.add(new JobMethod(
+                    name,
+                    bean,
+                    method.method(),
+                    method.schedules(),
+                    method.isAdvised() ? () -> leaseOf(method) : null,
+                    catchUps.get(method),
+                    limitOf(method)));
         }
     }
 

@@ -2,7 +2,7 @@ package io.leasehold.spring.internal.listener;
 
 import java.util.List;
 
-/** The listeners that the configuration names. */
+/** The listeners that the configuration selects. */
 public interface NamedListeners {
     /**
      * The value of {@code lease.listeners} for a lease.
@@ -11,4 +11,7 @@ public interface NamedListeners {
      * @return the names as they were written
      */
     List<String> namedFor(String lease);
+
+    /** The names of the containers that follow any lease so far. */
+    List<String> following();
 }

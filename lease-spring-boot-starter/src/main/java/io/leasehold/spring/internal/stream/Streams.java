@@ -68,7 +68,6 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
     private StreamBean create(String name, StreamLeases resolver, StreamBean.Setup setup) {
         LeaderStream stream = beans.getBean(name, LeaderStream.class);
         StreamLease lease = resolver.of(name, stream);
-        warnIfRefreshScoped(name);
         StreamBean bean = new StreamBean(name, stream, lease, EventTransactions.of(name, beans), setup);
         if (lease.leader() == null) {
             LOG.info("The stream {} runs on each partition of {}", name, lease.name());
@@ -76,19 +75,6 @@ public final class Streams implements SmartInitializingSingleton, DisposableBean
             lifecycles.add(new StreamLifecycle(bean, lease.leader()));
         }
         return bean;
-    }
-
-    /** Bypassing the scope's proxy is no remedy, because a refresh would then destroy the bean while it works. */
-    private void warnIfRefreshScoped(String name) {
-        String target = ScopedProxyUtils.getTargetBeanName(name);
-        if (beans.containsBeanDefinition(target)
-                && "refresh".equals(beans.getMergedBeanDefinition(target).getScope())) {
-            LOG.warn(
-                    "The stream {} has @RefreshScope, so a refresh hangs until read() returns, and refresh-scoped jobs"
-                            + " can stop meanwhile. Move @RefreshScope to a separate bean with the stream's settings,"
-                            + " and keep the stream's bean name",
-                    name);
-        }
     }
 
     private ThreadFactory readers() {

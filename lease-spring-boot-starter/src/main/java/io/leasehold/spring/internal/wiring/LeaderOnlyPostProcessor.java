@@ -74,7 +74,6 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
                 if (LeaderOnlyAdvice.isGuarded(lateBean)) {
                     advice().complete(lateBean);
                 }
-                registry().jobBeans().cancelReplaced(name, AopUtils.getTargetClass(lateBean));
                 return lateBean;
             }
         });
@@ -87,8 +86,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
             return bean;
         }
         Class<?> type = AopUtils.getTargetClass(bean);
-        String name = registry().jobBeans().nameOf(beanName, type);
-        boolean annotated = registry().add(name, type);
+        boolean annotated = registry().add(beanName, type);
         if (registry().isUnguardable(type)) {
             return bean;
         }
@@ -96,9 +94,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         if (annotated) {
             advice().addLastCheck(processed);
         }
-        if (registry().addScheduled(name, processed, type)) {
-            advice().sharePermits(name, processed);
-        }
+        registry().addScheduled(beanName, processed, type);
         return processed;
     }
 

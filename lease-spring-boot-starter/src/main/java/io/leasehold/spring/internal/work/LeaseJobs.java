@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -98,21 +97,6 @@ public final class LeaseJobs {
         jobs.put(unique, job);
         job.onTerm(term);
         return job;
-    }
-
-    /**
-     * Keeps or restores a job whose bean was replaced. Returns false if another job has taken its name meanwhile.
-     *
-     * @param restart receives the current term
-     */
-    public synchronized boolean restore(String name, Entry job, Consumer<@Nullable Lease> restart) {
-        Entry present = jobs.getOrDefault(name, job);
-        if (!present.equals(job) && !present.isCancelled()) {
-            return false;
-        }
-        jobs.put(name, job);
-        restart.accept(term);
-        return true;
     }
 
     /** Whether a test has made the jobs skip the calls of their scheduler. */
