@@ -169,8 +169,10 @@ class LeaseJdbcAutoConfigurationTest {
             assertThat(context).getFailure().cause().isInstanceOf(LeaseConfigurationException.class);
             FailureAnalysis analysis =
                     new LeaseFailureAnalyzer().analyze(Objects.requireNonNull(context.getStartupFailure()));
-            assertThat(Objects.requireNonNull(analysis).getDescription()).contains("jdbc:lease/orders");
-            assertThat(analysis.getAction()).contains("schema-<database>.sql");
+            assertThat(Objects.requireNonNull(analysis).getDescription()).contains("2 problems");
+            assertThat(analysis.getAction())
+                    .contains("jdbc:lease/orders", "jdbc:lease_state/orders")
+                    .containsOnlyOnce("schema-<database>.sql");
         });
     }
 

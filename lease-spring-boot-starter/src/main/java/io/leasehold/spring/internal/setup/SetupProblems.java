@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,12 +132,16 @@ public final class SetupProblems implements DisposableBean {
             problems.forEach(this::addSuppressed);
         }
 
+        /** Problems with the same remedy, such as two missing tables, share it. */
         private static String list(List<LeaseConfigurationException> problems) {
+            Map<String, String> byRemedy = problems.stream()
+                    .collect(Collectors.toMap(
+                            LeaseConfigurationException::action,
+                            LeaseConfigurationException::problem,
+                            (first, second) -> first + "\n" + second,
+                            LinkedHashMap::new));
             StringBuilder text = new StringBuilder("Fix each of them.");
-            int number = 0;
-            for (LeaseConfigurationException each : problems) {
-                text.append("\n\n" + ++number + ". " + each.problem() + "\n" + each.action());
-            }
+            byRemedy.forEach((remedy, causes) -> text.append("\n\n" + causes + "\nRemedy: " + remedy));
             return text.toString();
         }
     }
