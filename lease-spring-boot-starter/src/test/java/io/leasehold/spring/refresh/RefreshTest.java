@@ -28,6 +28,7 @@ import io.leasehold.spring.refresh.RefreshedJobs.ScopedCron;
 import io.leasehold.spring.refresh.RefreshedJobs.ScopedMethod;
 import io.leasehold.spring.refresh.RefreshedJobs.ScopedStream;
 import io.leasehold.spring.refresh.RefreshedJobs.Settings;
+import io.leasehold.spring.refresh.RefreshedJobs.TaskBesideMethod;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ class RefreshTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {ScopedCron.class, AnnotatedClass.class, Hidden.class})
+    @ValueSource(classes = {ScopedCron.class, AnnotatedClass.class, Hidden.class, TaskBesideMethod.class})
     void aScopedJobIsRefusedBeforeTheElection(Class<?> bean) {
         assertRefused(() -> lead(bean), "is in the refresh scope and has a job", "Move the settings and @RefreshScope");
 
@@ -125,13 +126,13 @@ class RefreshTest {
                         cluster.lead("01 00:00", ScopedCron.class, ScopedStream.class, BoundCron.class, Cloud.class))
                 .hasStackTraceContaining("in the refresh scope and has a job")
                 .hasStackTraceContaining("in the refresh scope and is a stream")
-                .hasStackTraceContaining("has a job of the leader and @ConfigurationProperties");
+                .hasStackTraceContaining("has a job, @LeaderOnly and @ConfigurationProperties");
     }
 
     @ParameterizedTest
     @ValueSource(classes = {BoundCron.class, BoundByItsMethod.class})
     void aJobThatSpringCloudWouldRebindIsRefused(Class<?> bean) {
-        assertRefused(() -> lead(bean), "has a job of the leader and @ConfigurationProperties");
+        assertRefused(() -> lead(bean), "has a job, @LeaderOnly and @ConfigurationProperties");
     }
 
     @Test

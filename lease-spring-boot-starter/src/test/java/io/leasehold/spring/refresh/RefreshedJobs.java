@@ -136,6 +136,12 @@ final class RefreshedJobs {
     }
 
     @RefreshScope
+    static class TaskBesideMethod extends Unscheduled {
+        @Scheduled(cron = CRON, zone = "UTC")
+        public void onEveryInstance() {}
+    }
+
+    @RefreshScope
     static class ScopedMethod extends Unscheduled {}
 
     @ConfigurationProperties("report")
