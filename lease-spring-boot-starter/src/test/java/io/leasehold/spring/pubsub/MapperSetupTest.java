@@ -10,9 +10,11 @@ import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -34,11 +36,13 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -106,6 +110,28 @@ class MapperSetupTest {
 
     record Daily(Map<LocalDate, Integer> sums) {}
 
+    record Referring(AtomicReference<Instant> at) {}
+
+    static final class Flat {
+        @JsonUnwrapped
+        public @Nullable Timed part;
+    }
+
+    static final class Immutable {
+        public final String name;
+        public final int count;
+
+        Immutable(String name, int count) {
+            this.name = name;
+            this.count = count;
+        }
+    }
+
+    record Lines(List<Immutable> lines) {}
+
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    record Tolerant(String customerName) {}
+
     record Noted(Optional<String> note) {}
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -153,6 +179,15 @@ class MapperSetupTest {
                 new Refused("java.time.Instant", Timed.class, lenient2()),
                 new Refused("java.time.Instant", Tree.class, lenient2()),
                 new Refused("java.time.Instant", Event.class, lenient2()),
+                new Refused("java.time.Instant", Referring.class, lenient2()),
+                new Refused("java.time.Instant", Flat.class, lenient2()),
+                new Refused("the constructor of " + Immutable.class.getName(), Immutable.class, lenient2()),
+                new Refused("the constructor of " + Immutable.class.getName(), Lines.class, lenient2()),
+                new Refused(
+                        "spring.jackson2.* is set",
+                        Order.class,
+                        List.of(new JsonMapper()),
+                        List.of("spring.jackson2.property-naming-strategy=SNAKE_CASE")),
                 new Refused("java.time.LocalDate", Daily.class, lenient2()),
                 new Refused("java.util.Optional", Noted.class, lenient2()));
     }
@@ -184,6 +219,8 @@ class MapperSetupTest {
                 new Read(SNAKE, order, snake3(), new ObjectMapper(new XmlFactory())),
                 new Read(CAMEL, order, new ObjectMapper().addHandler(new DeserializationProblemHandler() {})),
                 new Read(CAMEL, order, strictlyBuilt()),
+                new Read("{'customerName':'A','new':1}", new Tolerant("A"), new ObjectMapper()),
+                new Read(CAMEL, new HashMap<>(Map.of("customerName", "A")), new ObjectMapper()),
                 new Read(SNAKE, new NamedFor2("A"), lenient2()),
                 new Read(SNAKE, new NamedFor3("A")),
                 new Read(SNAKE, new NamedForBoth("A")),
@@ -220,6 +257,21 @@ class MapperSetupTest {
                         .withBean("primary", JsonMapper.class, MapperSetupTest::snake3, bean -> bean.setPrimary(true)),
                 SNAKE,
                 new Order("A"));
+    }
+
+    @Test
+    void aPrimaryMapperOfTheSuperclassDoesNotOutrankAJsonMapper() {
+        ApplicationContextRunner application = reading(Order.class)
+                .withBean(
+                        "primary",
+                        tools.jackson.databind.ObjectMapper.class,
+                        () -> new tools.jackson.databind.ObjectMapper(),
+                        bean -> bean.setPrimary(true));
+
+        assertRefused(application.withBean(JsonMapper.class, MapperSetupTest::snake3), "declare it as a JsonMapper");
+        assertRefused(
+                application.withConfiguration(AutoConfigurations.of(JacksonAutoConfiguration.class)),
+                "declare it as a JsonMapper");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub.internal.json;
 
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
@@ -13,9 +14,13 @@ import tools.jackson.databind.json.JsonMapper;
 record Jackson3(ObjectMapper mapper) implements JsonReaders.Mapper {
 
     static Stream<JsonReaders.Mapper> beans(BeanFactory beans) {
-        return JsonReaders.candidates(
-                        beans.getBeanProvider(ObjectMapper.class),
-                        mapper -> "JSON".equals(mapper.tokenStreamFactory().getFormatName()))
+        Predicate<ObjectMapper> readsJson =
+                mapper -> "JSON".equals(mapper.tokenStreamFactory().getFormatName());
+        // Spring itself asks for a JsonMapper, so a primary bean of the superclass doesn't outrank one.
+        return Stream.concat(
+                        JsonReaders.candidates(beans.getBeanProvider(ObjectMapper.class), readsJson),
+                        JsonReaders.candidates(beans.getBeanProvider(JsonMapper.class), readsJson))
+                .distinct()
                 .map(Jackson3::new);
     }
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -54,7 +55,7 @@ public final class JsonReaders {
                                     "Keep the beans of only one version.")
                             : Map.of(
                                     "there are several mapper beans without a primary one",
-                                    "Mark exactly one mapper as @Primary."));
+                                    "Mark exactly one mapper as @Primary. With Jackson 3, declare it as a JsonMapper, which replaces Spring Boot's."));
         }
         Mapper mapper = beans.isEmpty() ? defaultMapper(type, container) : beans.get(0);
         Binder properties = Binder.get(context.getEnvironment());
@@ -63,14 +64,16 @@ public final class JsonReaders {
                         .bind(prefix + ".deserialization.fail-on-unknown-properties", Boolean.class)
                         .orElse(false));
         Map<String, String> problems = new LinkedHashMap<>(mapper.problems(type, strict));
-        PREFIXES.stream()
-                .filter(prefix -> beans.isEmpty()
-                        && properties
-                                .bind(prefix, Bindable.mapOf(String.class, Object.class))
-                                .isBound())
-                .forEach(prefix -> problems.put(
-                        prefix + ".* is set, but there is no mapper bean that applies it",
-                        "Add spring-boot-starter-jackson, or spring-boot-starter-json on Spring Boot 3.5."));
+        if (beans.isEmpty() && isSet(properties, "spring.jackson")) {
+            problems.put(
+                    "spring.jackson.* is set, but there is no mapper bean that applies it",
+                    "Add spring-boot-starter-jackson, or spring-boot-starter-json on Spring Boot 3.5.");
+        }
+        if (mapper.version() != 2 && isSet(properties, "spring.jackson2")) {
+            problems.put(
+                    "spring.jackson2.* is set, but there is no Jackson 2 mapper bean that applies it",
+                    "Move those settings to spring.jackson.*, and add spring-boot-starter-jackson.");
+        }
         List<String> ignored = PayloadClasses.annotationsIgnoredBy(mapper.version(), type);
         if (!ignored.isEmpty()) {
             problems.put(
@@ -84,6 +87,12 @@ public final class JsonReaders {
         return mapper.readerFor(type);
     }
 
+    private static boolean isSet(Binder properties, String prefix) {
+        return properties
+                .bind(prefix, Bindable.mapOf(String.class, Object.class))
+                .isBound();
+    }
+
     /** The path at which Jackson has failed, such as {@code lines[].price}, or an empty string. It contains no data. */
     public static String pathIn(Throwable failure) {
         return Causes.of(failure).stream()
@@ -95,8 +104,13 @@ public final class JsonReaders {
     }
 
     /** The primary JSON mapper, or else all of them. The mappers for XML and YAML have the same superclass. */
-    static <M> Stream<M> candidates(ObjectProvider<M> mappers, Predicate<M> readsJson) {
-        M primary = mappers.getIfUnique();
+    static <M> Stream<M> candidates(ObjectProvider<M> mappers, Predicate<? super M> readsJson) {
+        M primary;
+        try {
+            primary = mappers.getIfUnique();
+        } catch (NoUniqueBeanDefinitionException severalArePrimary) {
+            primary = null;
+        }
         return primary != null && readsJson.test(primary)
                 ? Stream.of(primary)
                 : mappers.stream().filter(readsJson);
