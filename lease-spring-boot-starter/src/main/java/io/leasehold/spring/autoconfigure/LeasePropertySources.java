@@ -43,7 +43,7 @@ final class LeasePropertySources {
             Bindable.mapOf(String.class, LeaseProperties.Named.class);
 
     /** An environment variable may have an underscore in place of the dash. */
-    private static final Pattern ROLE_KEY = Pattern.compile("(?i)(lease(?:\\.leases.+)?)\\.integration[-_.]?role");
+    static final Pattern ROLE_KEY = Pattern.compile("(?i)(lease(?:\\.leases.+)?)\\.integration[-_.]?role");
 
     private final List<ConfigurationPropertySource> sources = new ArrayList<>();
     private final Binder binder;
@@ -133,8 +133,11 @@ final class LeasePropertySources {
                 problems.add(new LeaseConfigurationException(
                         "The property " + prefix + "integration-role doesn't exist, so the role '" + role
                                 + "' would run on every instance.",
-                        "First add role:" + role.replaceAll("\\p{Cc}", "?") + " to " + prefix
-                                + "listeners, and then remove the property."));
+                        "First add role:" + role.replaceAll("\\p{Cc}", "?") + " to " + prefix + "listeners"
+                                + (prefix.equalsIgnoreCase("lease.")
+                                        ? ""
+                                        : ", with the entries of lease.listeners that this lease has inherited so far")
+                                + ". Then remove the property."));
             }
         }
     }

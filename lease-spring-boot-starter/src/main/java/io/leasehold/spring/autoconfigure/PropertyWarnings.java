@@ -62,7 +62,9 @@ final class PropertyWarnings {
     /** Warns about an unknown key. Never logs the value, which may be a misplaced secret. */
     private void checkKey(ConfigurationProperty property, boolean isVariable) {
         ConfigurationPropertyName name = PropertyKeys.withoutIndex(property.getName());
-        if (isKnown(name, isVariable) || isEmptySection(property)) {
+        boolean isRefused =
+                LeasePropertySources.ROLE_KEY.matcher(PropertyKeys.text(name)).matches();
+        if (isKnown(name, isVariable) || isEmptySection(property) || isRefused) {
             return;
         }
         LOG.warn(

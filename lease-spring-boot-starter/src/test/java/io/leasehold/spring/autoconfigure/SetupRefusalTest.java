@@ -212,10 +212,6 @@ class SetupRefusalTest {
 
     @EnableScheduling
     static class FaultyBeans {
-        @Bean
-        FinalReport report() {
-            return new FinalReport();
-        }
 
         @Bean
         Jobs jobs() {
@@ -230,7 +226,6 @@ class SetupRefusalTest {
     }
 
     private static final String[] OF_BEANS = {
-        "FinalReport.send has no effect",
         "Jobs.elsewhere names the lease 'other'",
         "catchUp = \"5\"",
         "a skipped call has nothing to return",
@@ -257,7 +252,7 @@ class SetupRefusalTest {
                 .withBean(Early.class, () -> early)
                 .withBean("orders", FakeContainer.class, () -> container));
 
-        assertThat(refusal).contains("8 problems", "has no parent directory").contains(OF_BEANS);
+        assertThat(refusal).contains("7 problems", "has no parent directory").contains(OF_BEANS);
         assertThat(early.started).isFalse();
         assertThat(container.calls()).isEmpty();
         assertThat(directory).isEmptyDirectory();
@@ -287,7 +282,7 @@ class SetupRefusalTest {
         String output = CheckOutput.of(faulty("lease.file.path=" + directory.resolve("unmounted/lease"))
                 .withBean(Early.class, () -> early));
 
-        assertThat(output.lines().filter(line -> line.startsWith("fail  "))).hasSize(8);
+        assertThat(output.lines().filter(line -> line.startsWith("fail  "))).hasSize(7);
         assertThat(output).contains(OF_BEANS).contains("has no parent directory", "exit 1");
         assertThat(early.started).isFalse();
     }
@@ -331,29 +326,46 @@ class SetupRefusalTest {
         assertThat(output).containsPattern("ERROR.*further problem.*has no parent directory");
     }
 
-    static class HalfGuarded {
-        private static final AtomicInteger CALLS = new AtomicInteger();
+    private static final AtomicInteger UNGUARDED_CALLS = new AtomicInteger();
 
+    static class Purge {
         @LeaderOnly
-        void send() {
-            CALLS.incrementAndGet();
+        final void run() {
+            UNGUARDED_CALLS.incrementAndGet();
         }
+    }
 
+    static class Cleanup implements AutoCloseable {
+        @Override
         @LeaderOnly
-        final void archive() {}
+        public void close() {
+            UNGUARDED_CALLS.incrementAndGet();
+        }
     }
 
     static class CallsAtStartup {
         @Bean
-        InitializingBean caller(HalfGuarded report) {
-            return report::send;
+        InitializingBean caller(Purge purge) {
+            return purge::run;
         }
     }
 
     @Test
-    void aRefusedBeanLosesNoGuardWhileTheOtherProblemsAreCollected() {
-        assertThat(refusalOf(runner().withBean(HalfGuarded.class).withUserConfiguration(CallsAtStartup.class)))
-                .contains("HalfGuarded.archive has no effect");
-        assertThat(HalfGuarded.CALLS).hasValue(0);
+    void methodsThatNoProxyCanGuardAreReportedTogetherAndNeverRun() {
+        assertThat(refusalOf(runner().withBean(Purge.class)
+                        .withUserConfiguration(CallsAtStartup.class)
+                        .withBean(FinalReport.class)))
+                .contains("2 problems", "Purge.run has no effect", "FinalReport.send has no effect");
+        assertThat(refusalOf(runner().withBean(Cleanup.class))).contains("Cleanup.close has no effect");
+
+        assertThat(UNGUARDED_CALLS).hasValue(0);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theRemedyForANamedLeasesRoleKeepsItsInheritedListeners(CapturedOutput output) {
+        assertThat(refusalOf(runner("lease.leases.main.integration-role=feed", "lease.listeners=orders")))
+                .contains("role:feed to lease.leases.main.listeners, with the entries of lease.listeners");
+        assertThat(output).doesNotContain("has no effect on the lease");
     }
 }

@@ -162,7 +162,8 @@ class StoreAdviceTest {
 
             plain.withPropertyValues("lease.store=kubernetes")
                     .withSystemProperties("kubeconfig=" + kubeconfig, "kubernetes.auth.tryServiceAccount=false")
-                    .run(context -> assertThat(context).getFailure().hasMessageContaining("correct the kubeconfig"));
+                    .run(context ->
+                            assertThat(context).getFailure().cause().hasMessageContaining("correct the kubeconfig"));
         }
     }
 

@@ -136,6 +136,15 @@ class RefreshTest {
     }
 
     @Test
+    void withoutTheRefreshAJobMayHaveConfigurationProperties() {
+        cluster.set("spring.cloud.refresh.enabled=false");
+
+        lead(BoundCron.class).runUntil("01 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @Test
     void withoutTheRebinderAJobMayHaveConfigurationProperties() {
         cluster.lead("01 00:00", BoundCron.class).runUntil("01 03:00");
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.CannotLoadBeanClassException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.context.Lifecycle;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -32,6 +33,7 @@ import org.springframework.util.StringUtils;
 public final class RefreshedBeans implements SetupCheck {
     private static final String REBINDER =
             "org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder";
+    private static final String REFRESHER = "org.springframework.cloud.context.refresh.ContextRefresher";
     private static final String PUB_SUB_CONTAINER = "io.leasehold.spring.pubsub.PubSubListenerContainer";
 
     private final ConfigurableListableBeanFactory beans;
@@ -47,9 +49,13 @@ public final class RefreshedBeans implements SetupCheck {
     RefreshedBeans(ConfigurableListableBeanFactory beans, boolean inChild) {
         this.beans = beans;
         this.selected = inChild ? Set.of() : null;
+        this.hasRebinder = hasBean(beans, REBINDER) && hasBean(beans, REFRESHER);
+    }
+
+    private static boolean hasBean(ConfigurableListableBeanFactory beans, String type) {
         ClassLoader loader = beans.getBeanClassLoader();
-        this.hasRebinder = ClassUtils.isPresent(REBINDER, loader)
-                && beans.getBeanNamesForType(ClassUtils.resolveClassName(REBINDER, loader), false, false).length > 0;
+        return ClassUtils.isPresent(type, loader)
+                && beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), false, false).length > 0;
     }
 
     /** To be called for each new bean, before Spring schedules its methods or registers its listeners. */
@@ -147,8 +153,11 @@ public final class RefreshedBeans implements SetupCheck {
     /** Whether the bean follows a lease as a whole. */
     private boolean isSelected(String name, Class<?> type, Set<String> names) {
         String known = JobMethod.nameOf(name);
-        return names.contains(known)
-                || Stream.of(beans.getAliases(known)).anyMatch(names::contains)
+        // A bean with settings can have the same name as a listener's id.
+        boolean mayBeContainer = Lifecycle.class.isAssignableFrom(type) || type.isInterface() || type == Object.class;
+        return (mayBeContainer
+                        && (names.contains(known)
+                                || Stream.of(beans.getAliases(known)).anyMatch(names::contains)))
                 || type.getName().equals(PUB_SUB_CONTAINER)
                 || AnnotatedElementUtils.hasAnnotation(type, LeaderOnly.class)
                 || beans.findAnnotationOnBean(name, LeaderOnly.class, false) != null;

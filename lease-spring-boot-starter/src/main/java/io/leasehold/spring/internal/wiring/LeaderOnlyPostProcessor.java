@@ -87,9 +87,7 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         }
         Class<?> type = AopUtils.getTargetClass(bean);
         boolean annotated = registry().add(beanName, type);
-        if (registry().isUnguardable(type)) {
-            return bean;
-        }
+
         Object processed = super.postProcessAfterInitialization(bean, beanName);
         if (annotated) {
             advice().addLastCheck(processed);

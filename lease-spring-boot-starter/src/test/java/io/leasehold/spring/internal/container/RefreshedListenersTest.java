@@ -254,6 +254,18 @@ class RefreshedListenersTest {
     }
 
     @Test
+    void scopedSettingsMayHaveTheNameOfAListenersId() {
+        standby.withUserConfiguration(Payments.class)
+                .withBean(
+                        "payments",
+                        Settings.class,
+                        () -> new Settings(new AtomicInteger()),
+                        bean -> bean.setScope("refresh"))
+                .withPropertyValues("listener.id=payments", "lease.listeners=payments")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
     void theCheckCreatesNoScopedBean() {
         AtomicInteger port = new AtomicInteger();
         standby.withUserConfiguration(Settings.class)
