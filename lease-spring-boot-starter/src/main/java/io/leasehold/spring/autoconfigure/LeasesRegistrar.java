@@ -171,7 +171,20 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
             String bean = beanName(key(), type);
             definition.setFallback(type == LeaseSettings.class);
             registry.registerBeanDefinition(bean, definition);
+            if (type == LeaderLease.class || type == LeaderState.class || type == LeaderLifecycle.class) {
+                registerAlias(bean, type);
+            }
             return new RuntimeBeanReference(bean);
+        }
+
+        /** Applications may refer to these beans by their short names, such as leaderLease or ordersLeaderState. */
+        private void registerAlias(String bean, Class<?> type) {
+            String alias = name == null
+                    ? StringUtils.uncapitalize(type.getSimpleName())
+                    : name + (type == LeaderLease.class ? "Lease" : type.getSimpleName());
+            if (!beans.containsBean(alias)) {
+                registry.registerAlias(bean, alias);
+            }
         }
     }
 }
