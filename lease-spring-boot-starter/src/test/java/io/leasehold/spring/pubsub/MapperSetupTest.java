@@ -127,7 +127,10 @@ class MapperSetupTest {
         }
     }
 
-    record Lines(List<Immutable> lines) {}
+    record Summed(String customerName, @Nullable List<Immutable> totals) {}
+
+    record OwnContent(
+            @JsonDeserialize(contentUsing = Iso.class) AtomicReference<Instant> at) {}
 
     @JsonIgnoreProperties(ignoreUnknown = true)
     record Tolerant(String customerName) {}
@@ -182,11 +185,10 @@ class MapperSetupTest {
                 new Refused("java.time.Instant", Referring.class, lenient2()),
                 new Refused("java.time.Instant", Flat.class, lenient2()),
                 new Refused("the constructor of " + Immutable.class.getName(), Immutable.class, lenient2()),
-                new Refused("the constructor of " + Immutable.class.getName(), Lines.class, lenient2()),
                 new Refused(
                         "spring.jackson2.* is set",
                         Order.class,
-                        List.of(new JsonMapper()),
+                        List.of(),
                         List.of("spring.jackson2.property-naming-strategy=SNAKE_CASE")),
                 new Refused("java.time.LocalDate", Daily.class, lenient2()),
                 new Refused("java.util.Optional", Noted.class, lenient2()));
@@ -219,6 +221,7 @@ class MapperSetupTest {
                 new Read(SNAKE, order, snake3(), new ObjectMapper(new XmlFactory())),
                 new Read(CAMEL, order, new ObjectMapper().addHandler(new DeserializationProblemHandler() {})),
                 new Read(CAMEL, order, strictlyBuilt()),
+                new Read(CAMEL, new Summed("A", null), lenient2()),
                 new Read("{'customerName':'A','new':1}", new Tolerant("A"), new ObjectMapper()),
                 new Read(CAMEL, new HashMap<>(Map.of("customerName", "A")), new ObjectMapper()),
                 new Read(SNAKE, new NamedFor2("A"), lenient2()),
@@ -272,6 +275,11 @@ class MapperSetupTest {
         assertRefused(
                 application.withConfiguration(AutoConfigurations.of(JacksonAutoConfiguration.class)),
                 "declare it as a JsonMapper");
+    }
+
+    @Test
+    void aReferenceWithItsOwnDeserializerNeedsNoModule() {
+        reading(OwnContent.class, lenient2()).run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test

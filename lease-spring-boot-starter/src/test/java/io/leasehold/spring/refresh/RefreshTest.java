@@ -126,13 +126,13 @@ class RefreshTest {
                         cluster.lead("01 00:00", ScopedCron.class, ScopedStream.class, BoundCron.class, Cloud.class))
                 .hasStackTraceContaining("in the refresh scope and has a job")
                 .hasStackTraceContaining("in the refresh scope and is a stream")
-                .hasStackTraceContaining("has a job, @LeaderOnly and @ConfigurationProperties");
+                .hasStackTraceContaining("has a job of the leader and @ConfigurationProperties");
     }
 
     @ParameterizedTest
     @ValueSource(classes = {BoundCron.class, BoundByItsMethod.class})
     void aJobThatSpringCloudWouldRebindIsRefused(Class<?> bean) {
-        assertRefused(() -> lead(bean), "has a job, @LeaderOnly and @ConfigurationProperties");
+        assertRefused(() -> lead(bean), "has a job of the leader and @ConfigurationProperties");
     }
 
     @Test

@@ -101,7 +101,7 @@ public final class RefreshedBeans implements SetupCheck {
                 requireNoScopedWork(name, type, names);
             } else if (type != null && isRebound(name, type) && hasJob(type)) {
                 throw new LeaseConfigurationException(
-                        "The bean '" + name + "' has a job, @LeaderOnly and @ConfigurationProperties. Spring Cloud's"
+                        "The bean '" + name + "' has a job of the leader and @ConfigurationProperties. Spring Cloud's"
                                 + " refresh initializes such a bean again, which can repeat the job.",
                         remedy("@ConfigurationProperties"));
             }
@@ -114,7 +114,7 @@ public final class RefreshedBeans implements SetupCheck {
         String harm;
         if (LeaderStream.class.isAssignableFrom(type)) {
             harm = "is a stream, so a refresh would hang while it reads.";
-        } else if (hasJob(type)) {
+        } else if (hasGuardedTask(type)) {
             harm = "has a job and @LeaderOnly, so a refresh could stop or repeat the job.";
         } else if (isSelected(name, type, names) || hasListener(type, names)) {
             harm = "has a listener of the leader, which could stop, or consume on a standby.";
@@ -143,8 +143,13 @@ public final class RefreshedBeans implements SetupCheck {
         return !never.contains(name) && !never.contains(type.getName());
     }
 
-    /** Any scheduled method of a guarded bean counts, because a refresh can multiply the tasks of a proxy. */
     private static boolean hasJob(Class<?> type) {
+        return LeaderOnlyMethod.allOf(type).stream()
+                .anyMatch(method -> method.isScheduled() && method.annotation() != null);
+    }
+
+    /** In the scope, any scheduled method of a guarded bean counts, because a refresh can multiply the tasks of a proxy. */
+    private static boolean hasGuardedTask(Class<?> type) {
         List<LeaderOnlyMethod> methods = LeaderOnlyMethod.allOf(type);
         return methods.stream().anyMatch(LeaderOnlyMethod::isScheduled)
                 && methods.stream().anyMatch(LeaderOnlyMethod::isAdvised);

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Jackson2Readers {
     private final DeserializationContext context;
+    private final Class<?> root;
     private final boolean knowsParameterNames;
     private final Set<Object> seen = new HashSet<>();
     private final Set<String> unreadable = new LinkedHashSet<>();
@@ -38,6 +39,7 @@ final class Jackson2Readers {
                 .createDummyInstance(mapper.getDeserializationConfig());
         knowsParameterNames = mapper.getRegisteredModuleIds().stream()
                 .anyMatch(id -> id.toString().toLowerCase(Locale.ROOT).matches(".*parameter-?names.*"));
+        root = type;
         follow(context.constructType(type));
     }
 
@@ -85,13 +87,19 @@ final class Jackson2Readers {
                 context.getConfig().getDefaultPropertyIgnorals(bean.handledType(), description.getClassInfo());
         mindsUnknownFields |=
                 (ignored == null || !ignored.getIgnoreUnknown()) && description.findAnySetterAccessor() == null;
-        if (!knowsParameterNames
+        // A nested class may never be sent, or be created in another way.
+        if (bean.handledType() == root
+                && !knowsParameterNames
                 && !bean.getValueInstantiator().canInstantiate()
+                && !bean.getValueInstantiator().canCreateFromBigDecimal()
+                && !bean.getValueInstantiator().canCreateFromBigInteger()
                 && !description.getClassAnnotations().has(JsonTypeInfo.class)) {
             unreadable.add("the constructor of " + bean.handledType().getName());
         }
         bean.properties().forEachRemaining(property -> {
-            if (!property.isIgnorable()) {
+            boolean hasOwnReader = property.getMember() != null
+                    && context.getAnnotationIntrospector().findContentDeserializer(property.getMember()) != null;
+            if (!property.isIgnorable() && !hasOwnReader) {
                 follow(property.getValueDeserializer());
             }
         });

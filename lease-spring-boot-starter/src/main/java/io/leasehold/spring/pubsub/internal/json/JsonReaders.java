@@ -54,7 +54,7 @@ public final class JsonReaders {
                                     "there are mapper beans of both Jackson 2 and 3",
                                     "Keep the beans of only one version.")
                             : Map.of(
-                                    "there are several mapper beans without a primary one",
+                                    "there are several mapper beans without a primary one, or a primary ObjectMapper competes with a JsonMapper",
                                     "Mark exactly one mapper as @Primary. With Jackson 3, declare it as a JsonMapper, which replaces Spring Boot's."));
         }
         Mapper mapper = beans.isEmpty() ? defaultMapper(type, container) : beans.get(0);
@@ -69,9 +69,9 @@ public final class JsonReaders {
                     "spring.jackson.* is set, but there is no mapper bean that applies it",
                     "Add spring-boot-starter-jackson, or spring-boot-starter-json on Spring Boot 3.5.");
         }
-        if (mapper.version() != 2 && isSet(properties, "spring.jackson2")) {
+        if (beans.isEmpty() && isSet(properties, "spring.jackson2")) {
             problems.put(
-                    "spring.jackson2.* is set, but there is no Jackson 2 mapper bean that applies it",
+                    "spring.jackson2.* is set, but there is no mapper bean that applies it",
                     "Move those settings to spring.jackson.*, and add spring-boot-starter-jackson.");
         }
         List<String> ignored = PayloadClasses.annotationsIgnoredBy(mapper.version(), type);
