@@ -38,6 +38,7 @@ class TableNamesTest {
 
         runner.run(context -> assertThat(context)
                 .getFailure()
+                .cause()
                 .hasMessageContaining("lease.jdbc.table")
                 .hasMessageNotContaining("migrate"));
 
@@ -56,7 +57,9 @@ class TableNamesTest {
         String url = Database.POSTGRESQL.create();
         jdbc(url).execute("create table lease_state (name text, epoch int)");
 
-        runner(url).run(context -> assertThat(context).getFailure().hasMessageContaining("lease.jdbc.state-table"));
+        runner(url)
+                .run(context ->
+                        assertThat(context).getFailure().cause().hasMessageContaining("lease.jdbc.state-table"));
 
         assertThat(jdbc(url).queryForObject(INDEXES, Integer.class)).isZero();
     }
