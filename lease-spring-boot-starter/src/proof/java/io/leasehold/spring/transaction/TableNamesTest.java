@@ -40,7 +40,7 @@ class TableNamesTest {
                 .getFailure()
                 .cause()
                 .hasMessageContaining("lease.jdbc.table")
-                .hasMessageNotContaining("migrate"));
+                .hasMessageContaining("If it lacks only the columns state, process and terms"));
 
         lead(
                 runner.withPropertyValues(
