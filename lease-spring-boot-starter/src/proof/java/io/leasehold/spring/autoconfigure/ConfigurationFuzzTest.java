@@ -280,9 +280,15 @@ class ConfigurationFuzzTest {
         assertThat(analysis.getAction()).isNotBlank();
         if (!analysis.getDescription().startsWith("Failed to bind") && !setting.equals("path")) {
             assertThat(text).hasSizeLessThan(6000);
-            assertThat(text.chars().noneMatch(Character::isISOControl))
+            // A list of problems has line breaks of its own, so its entries are checked.
+            Throwable[] several = Objects.requireNonNull(analysis.getCause()).getSuppressed();
+            List<String> entries = text.startsWith("Leasehold has found")
+                    ? Stream.of(several).map(Throwable::toString).toList()
+                    : List.of(text);
+            assertThat(entries)
+                    .isNotEmpty()
                     .as("no control characters in %s", text)
-                    .isTrue();
+                    .allMatch(entry -> entry.chars().noneMatch(Character::isISOControl));
         }
     }
 
