@@ -103,6 +103,18 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 type -> type.withField("streamingSubscriberConnections"));
         reflection.registerTypeIfPresent(
                 loader,
+                "com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory",
+                type -> type.withField("flowControlSettingsMap"));
+        reflection.registerTypeIfPresent(
+                loader,
+                "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory",
+                type -> type.withField("delegate"));
+        reflection.registerTypeIfPresent(
+                loader,
+                "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter",
+                type -> type.withMethod("doStart", List.of(), ExecutableMode.INVOKE));
+        reflection.registerTypeIfPresent(
+                loader,
                 "org.springframework.integration.endpoint.AbstractPollingEndpoint",
                 type -> type.withField("taskExecutor"));
         reflection.registerTypeIfPresent(

@@ -10,6 +10,7 @@ import com.google.pubsub.v1.ProjectSubscriptionName;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.spring.pubsub.internal.SubscriptionProbe;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.Message;
+import org.springframework.messaging.MessageChannel;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * The inbound adapter of Google Cloud Pub/Sub, under the rules of {@link Subscription}. The first reply to a message counts, so the
@@ -26,6 +29,7 @@ final class PubSubEndpoint extends InboundEndpoint {
     private final EndpointGroup group;
     private final boolean seesSubscriber;
     private final Subscription subscription;
+    private final @Nullable Runnable subscribeAgain;
 
     private volatile ApplicationContext templates;
 
@@ -36,12 +40,33 @@ final class PubSubEndpoint extends InboundEndpoint {
         this.subscription = new Subscription(
                 group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
         PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
+        subscribeAgain = subscribeAgain(adapter);
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
                 ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
                 : null;
         seesSubscriber = existing != null || !adapter.healthCheckEnabled();
         if (seesSubscriber) {
             adapter.setHealthTrackerRegistry(new SubscriberObserver(existing));
+        }
+    }
+
+    /** The adapter's own start only subscribes. That of a subclass may do more, and so can't be repeated. */
+    private static @Nullable Runnable subscribeAgain(PubSubInboundChannelAdapter adapter) {
+        Method start = ReflectionUtils.findMethod(adapter.getClass(), "doStart");
+        return start != null
+                        && start.getDeclaringClass() == PubSubInboundChannelAdapter.class
+                        && start.trySetAccessible()
+                ? () -> ReflectionUtils.invokeMethod(start, adapter)
+                : null;
+    }
+
+    @Override
+    boolean send(MessageChannel channel, Message<?> message, long timeout) {
+        Runnable endCall = subscription.beginCall(1);
+        try {
+            return super.send(channel, message, timeout);
+        } finally {
+            endCall.run();
         }
     }
 
@@ -117,7 +142,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         return subscription.isFlushing();
     }
 
-    /** Captures the subscriber, which the adapter passes only to its health registry. */
+    /** The adapter calls its health registry just before it subscribes, and passes the subscriber only to it. */
     private final class SubscriberObserver implements HealthTrackerRegistry {
         private final @Nullable HealthTrackerRegistry delegate;
 
@@ -134,8 +159,9 @@ final class PubSubEndpoint extends InboundEndpoint {
         }
 
         @Override
-        public @Nullable HealthTracker registerTracker(String subscription) {
-            return delegate == null ? null : delegate.registerTracker(subscription);
+        public @Nullable HealthTracker registerTracker(String name) {
+            subscription.beforeSubscribe(name, subscribeAgain);
+            return delegate == null ? null : delegate.registerTracker(name);
         }
 
         @Override

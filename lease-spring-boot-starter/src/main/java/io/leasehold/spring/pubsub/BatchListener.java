@@ -9,8 +9,10 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import org.springframework.util.function.ThrowingConsumer;
 
@@ -88,9 +90,19 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     }
 
     @Override
-    public List<List<BasicAcknowledgeablePubsubMessage>> handleTogether(List<BasicAcknowledgeablePubsubMessage> batch) {
+    public List<List<BasicAcknowledgeablePubsubMessage>> handleTogether(List<BasicAcknowledgeablePubsubMessage> all) {
+        List<BasicAcknowledgeablePubsubMessage> batch = new ArrayList<>(all.size());
+        Set<String> ahead = new HashSet<>();
+        for (BasicAcknowledgeablePubsubMessage delivery : all) {
+            if (order().overtakes(delivery.getPubsubMessage(), ahead)) {
+                keepBehind(delivery);
+            } else {
+                ahead.add(delivery.getPubsubMessage().getMessageId());
+                batch.add(delivery);
+            }
+        }
         try {
-            return handleGuarded(batch);
+            return batch.size() <= 1 ? BatchQueue.oneByOne(batch) : handleGuarded(batch);
         } catch (NotHolderException refused) {
             // The guard has logged and counted it. The stop treats the messages as prefetched.
             return BatchQueue.oneByOne(batch);
@@ -142,6 +154,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
             callHandler(readable.size(), Map.of(), () -> handler.acceptWithException(values));
         }
         for (BasicAcknowledgeablePubsubMessage delivery : readable) {
+            order().settled(delivery.getPubsubMessage());
             Future<Void> unused = delivery.ack();
         }
         return unreadable;

@@ -126,6 +126,19 @@ final class HandlerBackOff {
         return isActive();
     }
 
+    /** Like {@link #failed}, for a message that is nacked to keep its place behind a failed one. */
+    synchronized boolean holdIfActive(BasicAcknowledgeablePubsubMessage delivery) {
+        if (closed || !isActive()) {
+            return false;
+        }
+        hold(delivery);
+        return true;
+    }
+
+    synchronized int held() {
+        return held.size();
+    }
+
     private void hold(BasicAcknowledgeablePubsubMessage delivery) {
         held.add(delivery);
         if (held.size() == 1) {

@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Lazy;
 
 /**
  * Finds the {@link PubSubListenerContainer} beans, and lets {@code @LeaderOnly} on such a bean name its lease. Also checks
- * their mappers, and keeps the client usable in a shutdown.
+ * their mappers and handlers, and keeps the client usable in a shutdown.
  */
 @AutoConfiguration(after = LeaseAutoConfiguration.class)
 @ConditionalOnClass(PubSubTemplate.class)
@@ -44,12 +44,12 @@ final class LeasePubSubAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(LeaderLifecycle.class)
-    @ConditionalOnMissingBean(name = "leasePubSubPayloadCheck")
-    SetupCheck leasePubSubPayloadCheck(ListableBeanFactory beans) {
+    @ConditionalOnMissingBean(name = "leasePubSubCheck")
+    SetupCheck leasePubSubCheck(ListableBeanFactory beans) {
         return problems -> beans.getBeansOfType(PubSubListenerContainer.class, false, false)
                 .values()
-                .forEach(
-                        container -> problems.collect(() -> container.listener().checkPayloads()));
+                .forEach(container ->
+                        problems.collect(() -> container.listener().checks().forEach(problems::collect)));
     }
 
     @Bean

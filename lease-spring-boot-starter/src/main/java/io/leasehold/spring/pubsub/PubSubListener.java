@@ -18,7 +18,9 @@ import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +31,14 @@ import org.springframework.util.function.ThrowingConsumer;
 /** The subscriber of a {@link PubSubListenerContainer}, and the guard in front of its handler. Thread-safe. */
 sealed class PubSubListener extends ListenerContainer implements LeaderContainer, RetryingContainer
         permits BatchListener {
-    /** The container's bean, and its subscription. */
+    /** The container's bean, its subscription, and the application's function. */
     record Owner(
             String name,
             SmartLifecycle container,
             ApplicationContext context,
             PubSubTemplate template,
-            String subscription) {}
+            String subscription,
+            Object handler) {}
 
     private enum Reply {
         ACK,
@@ -46,7 +49,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     private final PubSubTemplate template;
     private final String subscriptionName;
-    private final Runnable payloadCheck;
+    private final List<Runnable> checks;
     private final ThrowingConsumer<PubsubMessage> handler;
     private final ApplicationContext context;
     private final Subscription subscription;
@@ -63,17 +66,21 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     private volatile @Nullable HandlerBackOff backOff;
     private volatile @Nullable MessageObserver observer;
 
+    private volatile KeyOrder order;
+
     private @Nullable Subscriber subscriber;
 
     PubSubListener(Owner owner, Payloads<?> payloads, ThrowingConsumer<PubsubMessage> handler) {
         super(owner.name(), owner.container());
         this.template = owner.template();
         this.subscriptionName = owner.subscription();
-        this.payloadCheck = payloads.check();
+        this.checks =
+                List.of(payloads.check(), () -> HandlerCheck.check(owner.handler(), owner.name(), owner.context()));
         this.handler = handler;
         this.context = owner.context();
         this.runtime = LeaseRuntime.of(context);
         this.log = new FailureLog(owner.name(), runtime);
+        this.order = new KeyOrder(runtime);
         this.subscription = new Subscription(
                 owner.name(),
                 this::lease,
@@ -89,9 +96,9 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return subscribed;
     }
 
-    /** Throws a {@link LeaseConfigurationException} if no mapper fits the class of the payloads. */
-    void checkPayloads() {
-        payloadCheck.run();
+    /** Each throws a {@link LeaseConfigurationException}: if no mapper fits the payloads, or if the handler leaves its work undone. */
+    List<Runnable> checks() {
+        return checks;
     }
 
     synchronized void subscribe() {
@@ -100,8 +107,9 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         }
         requireLease();
         // No SetupCheck has run if the starter is turned off.
-        checkPayloads();
+        checks.forEach(Runnable::run);
         subscription.beforeStart();
+        order = new KeyOrder(runtime);
         if (followsLease) {
             backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);
             observer = context.getBeanProvider(MessageObserver.class).getIfUnique();
@@ -109,15 +117,21 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         // Set first, because a message can arrive before the template returns.
         subscribed = true;
         try {
-            subscriber = template.subscribe(subscriptionName, this::receive);
+            subscription.beforeSubscribe(subscriptionName, followsLease ? this::addSubscriber : null);
+            subscriber = addSubscriber();
         } catch (RuntimeException | Error e) {
             subscribed = false;
             throw e;
         }
+    }
+
+    private @Nullable Subscriber addSubscriber() {
+        Subscriber added = template.subscribe(subscriptionName, this::receive);
         // A test's mock of the template may return null.
-        if (subscriber != null) {
-            subscription.started(subscriber);
+        if (added != null) {
+            subscription.started(added);
         }
+        return added;
     }
 
     private void requireLease() {
@@ -140,6 +154,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         if (current != null) {
             current.close();
         }
+        order.close();
         log.flush();
     }
 
@@ -196,6 +211,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         if (followsLease) {
             subscription.received(delivery.getPubsubMessage());
         }
+        order.received(delivery.getPubsubMessage());
         dispatch(delivery);
     }
 
@@ -209,6 +225,10 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
+        if (order.overtakes(delivery.getPubsubMessage(), Set.of())) {
+            keepBehind(delivery);
+            return;
+        }
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
@@ -223,6 +243,18 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         }
     }
 
+    /** While the back-off holds a key's failed message, the later ones would otherwise return ten times a second. */
+    final void keepBehind(BasicAcknowledgeablePubsubMessage delivery) {
+        HandlerBackOff current = backOff;
+        if (current == null || !current.holdIfActive(delivery)) {
+            Future<Void> unused = delivery.nack();
+        }
+    }
+
+    final KeyOrder order() {
+        return order;
+    }
+
     /** Without a lease, a stop handles no prefetched messages, so it needs no time for them. */
     final boolean stopCanWaitFor(Duration call, PubsubMessage message) {
         return !followsLease || subscription.stopCanWaitFor(call, message);
@@ -233,21 +265,38 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return current != null && current.isActive();
     }
 
-    /** Catches errors too, because Google's client would drop them without a log line. */
     private Reply handle(BasicAcknowledgeablePubsubMessage delivery) {
         PubsubMessage message = delivery.getPubsubMessage();
         HandlerBackOff current = backOff;
+        KeyOrder keys = order;
+        Throwable failure = tryOnce(message);
+        long firstFailureNs = failure == null ? 0 : runtime.nowNs();
+        // A malformed message fails on every instance, so it must neither delay others nor move the lease.
+        while (failure != null && !(failure instanceof PubSubMessageConversionException)) {
+            if (!keys.awaitRetry(message, firstFailureNs)) {
+                if (current == null || !current.failed(delivery, failure)) {
+                    return Reply.NACK;
+                }
+                subscription.holds(current.held());
+                return Reply.LATER;
+            }
+            failure = tryOnce(message);
+        }
+        keys.settled(message);
+        return failure == null ? Reply.ACK : Reply.NACK;
+    }
+
+    /** Returns the failure, or null. Catches errors too, because Google's client would drop them without a log line. */
+    private @Nullable Throwable tryOnce(PubsubMessage message) {
         enter();
         try {
             callHandler(1, message.getAttributesMap(), () -> handler.acceptWithException(message));
-            return Reply.ACK;
+            return null;
         } catch (Throwable failure) {
             refuseIfTermEnded(failure);
             ContainerAdapter.countsOf(this).countFailed();
             failedAlone(message.getMessageId(), failure);
-            // A malformed message fails on every instance, so it must neither delay others nor move the lease.
-            boolean malformed = failure instanceof PubSubMessageConversionException;
-            return current != null && !malformed && current.failed(delivery, failure) ? Reply.LATER : Reply.NACK;
+            return failure;
         } finally {
             leave();
         }
@@ -264,10 +313,15 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         HandlerBackOff current = backOff;
         boolean afterFailures = current != null && current.hasFailures();
         MessageObserver observing = observer;
-        if (observing == null) {
-            call.run();
-        } else {
-            observing.observe(lease().settings().name(), name(), attributes, call);
+        Runnable endCall = subscription.beginCall(messages);
+        try {
+            if (observing == null) {
+                call.run();
+            } else {
+                observing.observe(lease().settings().name(), name(), attributes, call);
+            }
+        } finally {
+            endCall.run();
         }
         LeaderContext.current().requireComplete();
         ContainerAdapter.countsOf(this).countHandled(messages);

@@ -14,7 +14,6 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
-import org.springframework.boot.test.system.CapturedOutput;
 
 /** Skipped where Google's emulator isn't installed. {@link PubSubTest} and {@link PubSubGiveBackTest} run everywhere. */
 @NullMarked
@@ -28,13 +27,12 @@ class PubSubEmulatorTest extends ListenerContract {
     }
 
     @Test
-    void handOversDeadLetterNoMessage(CapturedOutput output) {
+    void handOversDeadLetterNoMessage() {
         PUB_SUB.emulator().createWithDeadLetters(destination(), 5);
 
         aBacklogSurvivesHandOvers(60);
 
         assertThat(PUB_SUB.emulator().pull(destination() + "-dead")).isEmpty();
-        assertThat(output).contains("max-outstanding-element-count is 1000");
     }
 
     @Test

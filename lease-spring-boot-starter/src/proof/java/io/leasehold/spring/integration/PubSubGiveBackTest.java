@@ -75,8 +75,8 @@ class PubSubGiveBackTest {
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BEAN_NAME"})
     void messagesThatAStopCannotFinishInTimeAreGivenBackWithAWarning(PubSubSetUp setUp, CapturedOutput output) {
-        giveBackOnce(setUp, PREFETCH + "=200");
-        try (MessagingInstance second = receiveTheRest(setUp, PREFETCH + "=200")) {
+        giveBackOnce(setUp);
+        try (MessagingInstance second = receiveTheRest(setUp)) {
             assertThat(output).doesNotContain(PREFETCH);
             second.work().beforeStoring = () -> second.clock().advance(Duration.ofSeconds(5));
 
@@ -124,18 +124,15 @@ class PubSubGiveBackTest {
 
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BEAN_NAME", "BINDING_NAME"})
-    void theDefaultPrefetchIsReportedUnderADeadLetterPolicy(PubSubSetUp setUp, CapturedOutput output) {
+    void aHighFixedPrefetchIsReportedUnderADeadLetterPolicy(PubSubSetUp setUp, CapturedOutput output) {
         server.showAttempts();
-        try (MessagingInstance leader = setUp.start(server, store)) {
+        try (MessagingInstance leader = setUp.start(server, store, PREFETCH + "=1000")) {
             leader.work().proceed();
             await().until(() -> leader.replica().listeners().stage() == ListenersStatus.Stage.STARTED);
             server.publish(10);
             await().until(() -> leader.work().stored.size() == 10);
 
-            assertThat(output)
-                    .containsOnlyOnce(PREFETCH + " is 1000")
-                    .contains("max-outstanding-request-bytes=104857600")
-                    .doesNotContain("confidential");
+            assertThat(output).containsOnlyOnce(PREFETCH + " is 1000").doesNotContain("confidential");
         }
     }
 
@@ -225,10 +222,10 @@ class PubSubGiveBackTest {
     }
 
     /** Returns the messages that were given back. It steps down, because a shutdown could cut off the last nacks. */
-    private List<String> giveBackOnce(PubSubSetUp setUp, String... properties) {
+    private List<String> giveBackOnce(PubSubSetUp setUp) {
         server.showAttempts();
         List<String> rest = new ArrayList<>(server.publish(BACKLOG));
-        try (MessagingInstance first = setUp.start(server, store, properties)) {
+        try (MessagingInstance first = setUp.start(server, store, PREFETCH + "=200")) {
             await().until(() -> first.work().begun.get() == THREADS && server.received() == BACKLOG);
             first.replica().lease().rest(Duration.ofDays(1));
             await().until(() -> server.openStreams() == 0);
@@ -240,8 +237,8 @@ class PubSubGiveBackTest {
         return rest;
     }
 
-    private MessagingInstance receiveTheRest(PubSubSetUp setUp, String... properties) {
-        MessagingInstance second = setUp.start(server, store, properties);
+    private MessagingInstance receiveTheRest(PubSubSetUp setUp) {
+        MessagingInstance second = setUp.start(server, store, PREFETCH + "=200");
         await().until(() -> second.work().begun.get() == THREADS && server.received() == 2 * BACKLOG - THREADS);
         return second;
     }

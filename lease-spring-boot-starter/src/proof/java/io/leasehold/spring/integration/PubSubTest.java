@@ -38,7 +38,7 @@ class PubSubTest {
                 MessagingInstance standby = setUp.start(server, store)) {
             standby.work().proceed();
             List<String> published = saturate(leader);
-            assertThat(server.requestedStreams()).isOne();
+            assertThat(server.requestedStreams()).isEqualTo(setUp == PubSubSetUp.RECIPE ? 1 : 2);
 
             leader.replica().lease().stepDown();
             await().until(() -> server.openStreams() == 0);
@@ -112,8 +112,9 @@ class PubSubTest {
 
             server.deny(1);
             await().until(standby.replica().lease()::isHeld);
-            assertStoredOnce(server.publish(10), leader, standby);
+            await().until(() -> server.openStreams() == 1);
             assertThat(server.requestedStreams()).isEqualTo(4);
+            assertStoredOnce(server.publish(10), leader, standby);
             assertThat(leader.replica().listeners().startFailure()).contains("PERMISSION_DENIED");
         }
     }

@@ -129,23 +129,6 @@ class PubSubTuningTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "subscriber.flow-control.limit-exceeded-behavior=ThrowException",
-                "subscription.orders.flow-control.max-outstanding-request-bytes=1000000"
-            })
-    void aSettingThatRemovesThePrefetchLimitIsReported(String setting, CapturedOutput output) {
-        server.showAttempts();
-        try (MessagingInstance leader = start(PubSubSetUp.CONTAINER, setting)) {
-            awaitStart(leader);
-            server.publish(BACKLOG);
-
-            assertThatAStopCostsOneAttempt(leader, Stop.HAND_OVER, THREADS, BACKLOG);
-            assertThat(output).containsOnlyOnce("max-outstanding-element-count is unlimited");
-        }
-    }
-
     /** The client forgets the message at its first extension of deadlines, and then stops without waiting for it. */
     @ParameterizedTest
     @ValueSource(strings = {"subscriber", "subscription.orders"})
@@ -166,8 +149,14 @@ class PubSubTuningTest {
         }
     }
 
+    /** With a fixed limit, a listener has one subscriber, which prefetches the whole backlog. */
     private MessagingInstance start(PubSubSetUp setUp, String setting) {
-        return setUp.start(server, store, List.of(StateForPauses.class), PREFIX + setting);
+        return setUp.start(
+                server,
+                store,
+                List.of(StateForPauses.class),
+                PREFIX + "subscriber.flow-control.max-outstanding-element-count=500",
+                PREFIX + setting);
     }
 
     static class StateForPauses {

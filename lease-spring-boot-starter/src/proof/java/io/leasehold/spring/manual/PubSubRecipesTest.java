@@ -3,7 +3,6 @@ package io.leasehold.spring.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.api.gax.batching.FlowControlSettings;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.spring.pubsub.PubSubListenerContainer;
@@ -11,9 +10,9 @@ import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.PubSubServer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,32 +85,14 @@ class PubSubRecipesTest {
 
     @Test
     void theRecipeForThePrefetchLimitKeepsGooglesLimitInBytes(@TempDir Path directory) {
-        Long bytes = Subscriber.Builder.getDefaultFlowControlSettings().getMaxOutstandingRequestBytes();
+        long bytes = Objects.requireNonNull(
+                Subscriber.Builder.getDefaultFlowControlSettings().getMaxOutstandingRequestBytes());
 
-        assertLimits(directory, prefetchRecipe(), 500L, bytes);
-    }
-
-    @Test
-    void oneLimitAloneRemovesTheOther(@TempDir Path directory) {
-        assertLimits(directory, prefetchRecipe().replaceAll(".*request-bytes.*", ""), 500L, null);
-        assertLimits(directory, prefetchRecipe().replaceAll(".*element-count.*", ""), null, 104_857_600L);
-    }
-
-    private static String prefetchRecipe() {
-        return Manual.page("pubsub.md").code("yaml", "flow-control");
-    }
-
-    private void assertLimits(Path directory, String yaml, @Nullable Long messages, @Nullable Long bytes) {
-        Applications.configured(application(directory, Reading.class, orders::add), yaml)
-                .run(context -> {
-                    FlowControlSettings limits = context.getBean(PubSubTemplate.class)
-                            .getSubscriberFactory()
-                            .createSubscriber("orders", (message, reply) -> {})
-                            .getFlowControlSettings();
-
-                    assertThat(limits.getMaxOutstandingElementCount()).isEqualTo(messages);
-                    assertThat(limits.getMaxOutstandingRequestBytes()).isEqualTo(bytes);
-                });
+        Applications.configured(
+                        application(directory, Reading.class, orders::add),
+                        Manual.page("pubsub.md").code("yaml", "flow-control"))
+                .run(context -> await().untilAsserted(() ->
+                        assertThat(server.limits()).containsExactly(new PubSubServer.Limits(10_000, bytes))));
     }
 
     private ApplicationContextRunner application(Path directory, Class<?> recipe, OrderStore store) {

@@ -74,8 +74,8 @@ class BatchesOnEmulatorCheck extends ListenerContract {
             List<String> saved, BiFunction<PubSubTemplate, String, PubSubListenerContainer> container) {
         String subscription = destination() + "-ordered";
         List<String> texts = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
-        PUB_SUB.emulator().createWithOrdering(subscription);
-        PUB_SUB.emulator().publish(subscription, texts);
+        PUB_SUB.emulator().create(subscription, true, 0);
+        PUB_SUB.emulator().publish(subscription, "key", texts);
 
         startWith(context -> context.registerBean(
                 "ordered",

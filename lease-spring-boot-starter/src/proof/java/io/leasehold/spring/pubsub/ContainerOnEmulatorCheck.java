@@ -3,7 +3,6 @@ package io.leasehold.spring.pubsub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.Briefly;
 import io.leasehold.Requirements;
 import io.leasehold.spring.support.EmulatorTechnology;
@@ -13,8 +12,6 @@ import io.leasehold.spring.support.PubSubEmulator;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -22,9 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.resilience.annotation.EnableResilientMethods;
-import org.springframework.resilience.annotation.Retryable;
 
 /** The listener contract on Google's emulator. Skipped where that isn't installed. */
 @NullMarked
@@ -37,13 +31,12 @@ class ContainerOnEmulatorCheck extends ListenerContract {
     }
 
     @Test
-    void handOversDeadLetterNoMessage(CapturedOutput output) {
+    void handOversDeadLetterNoMessage() {
         PUB_SUB.emulator().createWithDeadLetters(destination(), 5);
 
         aBacklogSurvivesHandOvers(60);
 
         assertThat(PUB_SUB.emulator().pull(destination() + "-dead")).isEmpty();
-        assertThat(output).contains("max-outstanding-element-count is 1000");
     }
 
     /** Three threads stay busy during the stop, while the fourth nacks the backlog. */
@@ -86,47 +79,6 @@ class ContainerOnEmulatorCheck extends ListenerContract {
                         () -> assertThat(Stream.of(leader, standby).flatMap(each -> each.received().done().stream()))
                                 .containsAll(backlog));
         assertThat(emulator.pull(destination() + "-dead")).isEmpty();
-    }
-
-    @Test
-    void retriesWithinTheHandlerKeepTheOrder() {
-        String subscription = destination() + "-ordered";
-        List<String> texts = IntStream.range(0, 10).mapToObj(Integer::toString).toList();
-        PUB_SUB.emulator().createWithOrdering(subscription);
-        PUB_SUB.emulator().publish(subscription, texts);
-        FailsOnce store = new FailsOnce();
-
-        startWith(context -> {
-            context.registerBean(FailsOnce.class, () -> store);
-            context.registerBean(Retries.class);
-            context.registerBean(
-                    "ordered",
-                    PubSubListenerContainer.class,
-                    () -> new PubSubListenerContainer(
-                            context.getBean(PubSubTemplate.class),
-                            subscription,
-                            String.class,
-                            context.getBean(FailsOnce.class)::save));
-        });
-
-        await().untilAsserted(() -> assertThat(store.saved).isEqualTo(texts));
-        assertThat(store.failed).isTrue();
-    }
-
-    @EnableResilientMethods
-    static class Retries {}
-
-    static class FailsOnce {
-        final List<String> saved = new CopyOnWriteArrayList<>();
-        final AtomicBoolean failed = new AtomicBoolean();
-
-        @Retryable(delay = 200)
-        public void save(String text) {
-            if (text.equals("3") && !failed.getAndSet(true)) {
-                throw new IllegalStateException("The database is away");
-            }
-            saved.add(text);
-        }
     }
 
     private static final class Emulated extends EmulatorTechnology implements ContainerTechnology {}

@@ -82,10 +82,10 @@ enum OrderLoad {
     }
 
     private SpringApplicationBuilder application(PubSubFeed feed, String url) {
+        // Without the property, the container's limit grows to the client's default.
         return OrderShop.of(feed.address(), url)
+                .properties(prefetch == 1000 ? new String[0] : new String[] {PREFETCH + prefetch})
                 .properties(
-                        PREFETCH + prefetch,
-                        "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-request-bytes=104857600",
                         "spring.cloud.gcp.pubsub.subscriber.executor-threads=" + threads,
                         "spring.datasource.hikari.maximum-pool-size=" + (threads + 4));
     }

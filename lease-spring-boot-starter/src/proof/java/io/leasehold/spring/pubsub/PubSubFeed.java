@@ -1,5 +1,7 @@
 package io.leasehold.spring.pubsub;
 
+import java.util.ArrayList;
+import java.util.List;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.pubsub.v1.AcknowledgeRequest;
@@ -60,11 +62,11 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
     private final Random random = new Random(1);
     private final long backlog;
     private final BadOrders bad;
-    private final Map<String, Delivery> outstanding = new HashMap<>();
+    private final List<Pull> pulls = new ArrayList<>();
     private final Queue<Delivery> redeliveries = new ArrayDeque<>();
-    private @Nullable StreamObserver<StreamingPullResponse> stream;
-    private long prefetch;
     private long created;
+
+    private record Pull(StreamObserver<StreamingPullResponse> stream, long prefetch, Map<String, Delivery> outstanding) {}
 
     PubSubFeed(long backlog, BadOrders bad) throws IOException {
         this.backlog = backlog;
@@ -101,30 +103,30 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
             // The client reconnects if its keep-alive gets no answer.
             responses.onNext(StreamingPullResponse.getDefaultInstance());
         } else {
-            stream = responses;
-            prefetch = request.getMaxOutstandingMessages();
-            feed();
+            Pull pull = new Pull(responses, request.getMaxOutstandingMessages(), new HashMap<>());
+ pulls.add(pull);
+ feed(pull);
         }
     }
 
-    private void feed() {
-        while (stream != null && canDeliver()) {
+    private void feed(Pull pull) {
+ while (canDeliver(pull)) {
             StreamingPullResponse.Builder response = StreamingPullResponse.newBuilder();
-            while (canDeliver() && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
+            while (canDeliver(pull) && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
                 Delivery next = redeliveries.isEmpty() ? create() : redeliveries.remove();
                 String ackId = next.message().getMessageId() + "-" + next.attempt();
-                outstanding.put(ackId, next);
+                pull.outstanding().put(ackId, next);
                 response.addReceivedMessages(ReceivedMessage.newBuilder()
                         .setAckId(ackId)
                         .setDeliveryAttempt(bad.maxAttempts == 0 ? 0 : next.attempt())
                         .setMessage(next.message()));
             }
-            stream.onNext(response.build());
+            pull.stream().onNext(response.build());
         }
     }
 
-    private boolean canDeliver() {
-        return outstanding.size() < prefetch && (created < backlog || !redeliveries.isEmpty());
+    private boolean canDeliver(Pull pull) {
+ return pull.outstanding().size() < pull.prefetch() && (created < backlog || !redeliveries.isEmpty());
     }
 
     private Delivery create() {
@@ -138,28 +140,28 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
 
     @Override
     public synchronized void acknowledge(AcknowledgeRequest request, StreamObserver<Empty> response) {
-        request.getAckIdsList().forEach(outstanding::remove);
+        pulls.forEach(pull -> request.getAckIdsList().forEach(pull.outstanding()::remove));
         answer(response);
     }
 
     @Override
     public synchronized void modifyAckDeadline(ModifyAckDeadlineRequest request, StreamObserver<Empty> response) {
         if (request.getAckDeadlineSeconds() == 0) {
-            request.getAckIdsList().forEach(this::nack);
+            pulls.forEach(pull -> request.getAckIdsList().forEach(id -> nack(pull, id)));
         }
         answer(response);
     }
 
-    private void nack(String ackId) {
-        Delivery nacked = outstanding.remove(ackId);
+    private void nack(Pull pull, String ackId) {
+ Delivery nacked = pull.outstanding().remove(ackId);
         if (nacked != null && nacked.attempt() != bad.maxAttempts) {
             redeliveries.add(new Delivery(nacked.message(), nacked.attempt() + 1));
         }
     }
 
     private void answer(StreamObserver<Empty> response) {
-        feed();
-        response.onNext(Empty.getDefaultInstance());
+ pulls.forEach(this::feed);
+ response.onNext(Empty.getDefaultInstance());
         response.onCompleted();
     }
 

@@ -161,6 +161,10 @@ class PubSubTraceTest {
                     .isNotNull()
                     .isNotEqualTo(SPAN);
             assertThat(spanFor(Map.of()).parentId()).isNotNull();
+            await().untilAsserted(() -> assertThat(server.limits())
+                    .as("the limits behind the tracing factory")
+                    .map(PubSubServer.Limits::messages)
+                    .containsExactly(10L, 990L));
         }
     }
 

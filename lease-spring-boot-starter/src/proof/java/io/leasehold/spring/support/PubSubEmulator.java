@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
@@ -37,7 +36,7 @@ public final class PubSubEmulator implements AutoCloseable {
 
     private final int port = Ports.reserve();
     private final Set<String> subscriptions = new HashSet<>();
-    private final Set<String> ordered = ConcurrentHashMap.newKeySet();
+
     private final Process process;
     private final ManagedChannel channel;
 
@@ -74,18 +73,22 @@ public final class PubSubEmulator implements AutoCloseable {
 
     /** The dead letters go to the subscription {@code <name>-dead}. */
     public void createWithDeadLetters(String name, int attempts) {
-        create(name + "-dead");
-        create(
-                name,
-                subscription -> subscription.setDeadLetterPolicy(DeadLetterPolicy.newBuilder()
-                        .setDeadLetterTopic(topic(name + "-dead"))
-                        .setMaxDeliveryAttempts(attempts)));
+        create(name, false, attempts);
     }
 
-    /** All its messages get the same ordering key. */
-    public void createWithOrdering(String name) {
-        ordered.add(name);
-        create(name, subscription -> subscription.setEnableMessageOrdering(true));
+    /** With zero attempts, there is no dead-letter topic. */
+    public void create(String name, boolean ordered, int attempts) {
+        if (attempts > 0) {
+            create(name + "-dead");
+        }
+        create(name, subscription -> {
+            subscription.setEnableMessageOrdering(ordered);
+            if (attempts > 0) {
+                subscription.setDeadLetterPolicy(DeadLetterPolicy.newBuilder()
+                        .setDeadLetterTopic(topic(name + "-dead"))
+                        .setMaxDeliveryAttempts(attempts));
+            }
+        });
     }
 
     private synchronized void create(String name, Consumer<Subscription.Builder> customizer) {
@@ -103,11 +106,14 @@ public final class PubSubEmulator implements AutoCloseable {
     }
 
     public void publish(String name, List<String> texts) {
+        publish(name, "", texts);
+    }
+
+    public void publish(String name, String key, List<String> texts) {
         create(name);
         PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic(name));
-        texts.forEach(text -> request.addMessages(PubsubMessage.newBuilder()
-                .setOrderingKey(ordered.contains(name) ? "key" : "")
-                .setData(ByteString.copyFromUtf8(text))));
+        texts.forEach(text -> request.addMessages(
+                PubsubMessage.newBuilder().setOrderingKey(key).setData(ByteString.copyFromUtf8(text))));
         var unused = PublisherGrpc.newBlockingStub(channel).publish(request.build());
     }
 

@@ -53,6 +53,9 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     /** A polled message has no stream. */
     private record Delivery(String text, @Nullable Pull pull) {}
 
+    /** A stream's flow control. Zero means no limit. */
+    public record Limits(long messages, long bytes) {}
+
     private final Queue<String> backlog = new ArrayDeque<>();
     private final Map<String, Delivery> outstanding = new HashMap<>();
     private final Set<String> received = new HashSet<>();
@@ -185,6 +188,10 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
 
     public synchronized int openStreams() {
         return pulls.size();
+    }
+
+    public synchronized List<Limits> limits() {
+        return pulls.stream().map(pull -> pull.limits).toList();
     }
 
     /** The full names for which clients have requested a stream. */
@@ -320,6 +327,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
 
     private final class Pull implements StreamObserver<StreamingPullRequest> {
         private final StreamObserver<StreamingPullResponse> responses;
+        private Limits limits = new Limits(0, 0);
         private long credit;
 
         Pull(StreamObserver<StreamingPullResponse> responses) {
@@ -335,7 +343,8 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
             synchronized (PubSubServer.this) {
                 if (!request.getSubscription().isEmpty()) {
                     subscriptions.add(request.getSubscription());
-                    open(request.getMaxOutstandingMessages());
+                    limits = new Limits(request.getMaxOutstandingMessages(), request.getMaxOutstandingBytes());
+                    open(limits.messages());
                 } else if (pulls.contains(this)) {
                     // The client reconnects if its keep-alive gets no answer.
                     responses.onNext(StreamingPullResponse.getDefaultInstance());

@@ -39,7 +39,7 @@ public final class MethodCalls {
         FUNCTION
     }
 
-    /** @param owner the receiver's declared type, which may be a subtype of the method's class */
+    /** A call. Its owner is the receiver's declared type, which may be a subtype of the method's class. */
     public record Call(Class<?> owner, Method method, Use use) {}
 
     private MethodCalls() {}

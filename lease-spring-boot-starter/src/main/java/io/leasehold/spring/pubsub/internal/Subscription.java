@@ -1,13 +1,10 @@
 package io.leasehold.spring.pubsub.internal;
 
-import com.google.api.core.ApiService.State;
-import com.google.api.gax.batching.FlowControlSettings;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
-import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.time.Duration;
@@ -27,7 +24,7 @@ import org.springframework.context.ApplicationContext;
  * The rules for a streaming subscription that follows a lease. The listener container and Spring Integration's adapter share them.
  * Thread-safe.
  *
- * <p>A stop only closes the streams, and Google's client goes on delivering up to 1,000 prefetched messages. These are nacked. Under
+ * <p>A stop only closes the streams, and Google's client goes on delivering the {@link Prefetch prefetched} messages. These are nacked. Under
  * a dead-letter policy, each nack uses up a delivery attempt, and there may be only five. A stop therefore nacks first deliveries,
  * and handles redelivered messages until its time runs out, unless the server can't be reached.
  */
@@ -44,6 +41,7 @@ public final class Subscription {
     private final Supplier<LeaderLease> lease;
     private final LeaseRuntime runtime;
     private final Duration shutdownTimeout;
+    private final Supplier<List<SubscriberFactory>> factories;
     private final SubscriptionProbe probe;
     private final AtomicLong finished = new AtomicLong();
     private final AtomicBoolean warned = new AtomicBoolean();
@@ -51,9 +49,9 @@ public final class Subscription {
     /** When the current stop got its first prefetched message. */
     private final AtomicReference<@Nullable Long> stoppedAtNs = new AtomicReference<>();
 
-    private volatile @Nullable Subscriber subscriber;
+    private volatile Subscribers subscribers;
 
-    /** @param factories those that may have created the subscriber, for the {@link SubscriptionProbe} */
+    /** @param factories those that may have created the subscriber, for its limits and the {@link SubscriptionProbe} */
     public Subscription(
             String listener,
             Supplier<LeaderLease> lease,
@@ -63,7 +61,9 @@ public final class Subscription {
         this.lease = lease;
         this.runtime = LeaseRuntime.of(context);
         this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
+        this.factories = factories;
         this.probe = new SubscriptionProbe(runtime, factories);
+        this.subscribers = new Subscribers("", List.of(), new Prefetch(runtime::nowNs, null), () -> {});
         SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
@@ -72,18 +72,50 @@ public final class Subscription {
         stoppedAtNs.set(null);
     }
 
-    public void started(Subscriber started) {
-        subscriber = started;
-        SubscriberStreams.OF_CLIENT.closeTogether(started, runtime);
-        probe.setSubscription(started.getSubscriptionNameString());
+    /**
+     * To be called on the thread that then creates a subscriber, and passes it to {@link #started}.
+     *
+     * @param subscribeAgain does both for a further subscriber; null if the {@link Prefetch} limit can't or needn't start small
+     */
+    public void beforeSubscribe(String name, @Nullable Runnable subscribeAgain) {
+        if (subscribers.retire()) {
+            Prefetch prefetch = new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime());
+            subscribers = new Subscribers(
+                    name, factories.get(), prefetch, Objects.requireNonNullElse(subscribeAgain, () -> {}));
+            subscribers.limitNext();
+        }
     }
 
-    /** Warns before the first hand-over if there is a dead-letter policy and the prefetch wasn't lowered. */
+    /** Stopping any subscriber of a start stops all of them. */
+    public void started(Subscriber started) {
+        SubscriberStreams.OF_CLIENT.closeTogether(started, runtime);
+        probe.setSubscription(started.getSubscriptionNameString());
+        subscribers.started(started);
+    }
+
+    /** Warns before the first hand-over if there is a dead-letter policy, and a fixed limit that is high. */
     public void received(PubsubMessage message) {
         probe.messageReceived();
-        if (!warned.get() && attemptOf(message) > 0 && subscriber != null && prefetch() >= DEFAULT_PREFETCH) {
+        if (attemptOf(message) == 0) {
+            subscribers.measure(Prefetch::nacksAreFree);
+        } else if (!warned.get()
+                && !subscribers.hasAutomaticLimit()
+                && subscribers.limit() != null
+                && prefetch() >= DEFAULT_PREFETCH) {
             warnOfPrefetch();
         }
+    }
+
+    /** Measures a call of the handler, until the result is run. */
+    public Runnable beginCall(int messages) {
+        Subscribers current = subscribers;
+        current.measure(prefetch -> prefetch.begun(messages));
+        return () -> current.measure(prefetch -> prefetch.ended(messages));
+    }
+
+    /** So many messages wait for a delayed nack. */
+    public void holds(int messages) {
+        subscribers.measure(prefetch -> prefetch.occupied(messages));
     }
 
     /** Decides on a prefetched message that arrives while the leader stops the listener. False if it is to be nacked. */
@@ -103,7 +135,11 @@ public final class Subscription {
     /** Whether a stop could wait for a call of this length, and keep most of its time for the messages that it has to handle. */
     public boolean stopCanWaitFor(Duration call, PubsubMessage message) {
         boolean hasDeadLetterPolicy = attemptOf(message) > 0;
-        return !hasDeadLetterPolicy || call.compareTo(timeToFinish().dividedBy(4)) <= 0;
+        return !hasDeadLetterPolicy || call.compareTo(affordableTime()) <= 0;
+    }
+
+    private Duration affordableTime() {
+        return timeToFinish().dividedBy(4);
     }
 
     /** Whether the term has time for another message. A leader that can't renew has only the drain timeout left. */
@@ -126,28 +162,23 @@ public final class Subscription {
     }
 
     private void warnOfPrefetch() {
-        if (warned.compareAndSet(false, true)) {
-            String limit = prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch());
+        // An automatic limit starts small again on the next leader.
+        if (!subscribers.hasAutomaticLimit() && warned.compareAndSet(false, true)) {
             LOG.warn(
-                    "Listener {} has a subscription with a dead-letter topic, and {} is {}. Prefetched messages that a"
-                            + " hand-over or a pause can't finish within {} s can be dead-lettered unhandled. Lower that limit,"
-                            + " or the subscription's own, to what the listener handles in a few seconds, divided by"
-                            + " parallel-pull-count. Setting the count removes the default limit of 100 MB, so also set"
-                            + " max-outstanding-request-bytes=104857600 if it is unset",
+                    "Listener {} has a subscription with a dead-letter topic, and a fixed prefetch limit: {} is {}."
+                            + " Prefetched messages that a hand-over or a pause can't finish within {} s can be"
+                            + " dead-lettered unhandled. Lower that limit, or the subscription's own, to what the listener"
+                            + " handles in a few seconds, divided by parallel-pull-count",
                     listener,
                     PREFETCH,
-                    subscriber == null ? "unknown" : limit,
+                    prefetch() == Long.MAX_VALUE ? "unlimited" : Long.toString(prefetch()),
                     timeToFinish().toSeconds());
         }
     }
 
-    /** How many messages the client holds at most. */
+    /** How many messages the client holds at most, once an automatic limit has grown. */
     public long prefetch() {
-        Subscriber current = subscriber;
-        // A test's mock of the subscriber has no settings.
-        FlowControlSettings settings = current == null ? null : current.getFlowControlSettings();
-        Long limit = settings == null ? null : settings.getMaxOutstandingElementCount();
-        return limit == null ? Long.MAX_VALUE : limit;
+        return Objects.requireNonNullElse(subscribers.limit(), Long.MAX_VALUE);
     }
 
     /** Whether a nack could send the message to the dead-letter topic. */
@@ -167,11 +198,7 @@ public final class Subscription {
 
     /** Why the server has ended the subscription, or null. */
     public @Nullable String failure() {
-        Subscriber current = subscriber;
-        return current != null && current.state() == State.FAILED
-                ? "the subscription " + current.getSubscriptionNameString() + " has ended: "
-                        + Causes.root(current.failureCause()).getMessage()
-                : null;
+        return subscribers.failure();
     }
 
     public boolean isDisconnected(Duration ttl) {
@@ -180,7 +207,6 @@ public final class Subscription {
 
     /** Whether the stopped subscriber still has acknowledgements to send, and may reach the server. */
     public boolean isFlushing() {
-        Subscriber current = subscriber;
-        return current != null && current.state() == State.STOPPING && !probe.isUnanswered();
+        return subscribers.isStopping() && !probe.isUnanswered();
     }
 }

@@ -1,0 +1,156 @@
+package io.leasehold.spring.pubsub;
+
+import io.leasehold.spring.internal.setup.MethodCalls;
+import io.leasehold.spring.internal.setup.MethodCalls.Call;
+import io.leasehold.spring.internal.setup.MethodCalls.Use;
+import io.leasehold.store.LeaseConfigurationException;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Refuses a handler that is known to return before its work is done, because its messages would be acknowledged unhandled. That is
+ * a handler that discards a reactive result, or one that does nothing but start asynchronous work. A handler that stores a message
+ * and then sends a notification in the background is healthy.
+ */
+final class HandlerCheck {
+    /** Classes whose methods only log, or read and convert a message. */
+    private static final Pattern INCIDENTAL =
+            Pattern.compile("java\\.(lang|time|math)\\.\\w+|java\\.util\\.(Objects|UUID)"
+                    + "|java\\.io\\.PrintStream|kotlin\\.jvm\\.internal\\..*|com\\.google\\.(protobuf|pubsub)\\..*");
+
+    private static final int DEPTH = 3;
+
+    private final ApplicationContext context;
+
+    private HandlerCheck(ApplicationContext context) {
+        this.context = context;
+    }
+
+    static void check(Object handler, String container, ApplicationContext context) {
+        HandlerCheck check = new HandlerCheck(context);
+        Optional<Call> found = MethodCalls.targetOf(handler).flatMap(target -> check.unfinished(target, DEPTH));
+        if (found.isPresent()) {
+            Call call = found.get();
+            throw new LeaseConfigurationException(
+                    "The handler of the PubSubListenerContainer '" + container + "' doesn't wait for "
+                            + call.owner().getSimpleName() + "." + call.method().getName() + ". Its messages would be"
+                            + (isLazy(call)
+                                    ? " acknowledged and never handled, because nothing subscribes to the result."
+                                    : " acknowledged before they are handled, so each one that fails would be lost."),
+                    check.remedy(call));
+        }
+    }
+
+    /** The call that leaves the work of this statement unfinished. */
+    private Optional<Call> unfinished(Call statement, int depth) {
+        if (isLate(statement)) {
+            return Optional.of(statement);
+        }
+        Method method = statement.method();
+        // An annotation such as @Transactional can wait for the method's futures, as Kafka's transactions do.
+        boolean mayWait = Stream.of(method, method.getDeclaringClass())
+                .flatMap(element -> Stream.of(element.getAnnotations()))
+                .anyMatch(each -> each.annotationType().getSimpleName().equals("Transactional"));
+        List<Call> calls = depth == 0
+                ? List.of()
+                : MethodCalls.in(method).stream()
+                        .filter(call -> call.use() != Use.FUNCTION && (isLate(call) || !isIncidental(call)))
+                        .toList();
+        List<Call> statements =
+                calls.stream().filter(call -> call.use() == Use.STATEMENT).toList();
+        boolean onlyStartsWork = !mayWait && calls.stream().allMatch(this::isLate);
+        if (calls.size() == 1 && statements.size() == 1 && !mayWait) {
+            return unfinished(statements.get(0), depth - 1);
+        }
+        boolean isLambda = method.getName().contains("lambda$");
+        return statements.stream()
+                .filter(call -> onlyStartsWork || (isLazy(call) && (isLambda || calls.size() == 1)))
+                .findFirst();
+    }
+
+    private static boolean isIncidental(Call call) {
+        Class<?> owner = call.owner();
+        return (INCIDENTAL.matcher(owner.getName()).matches() && !owner.isInterface() && owner != Thread.class)
+                || owner.getSimpleName().matches("Log|Logger")
+                || (owner.isRecord()
+                        && Stream.of(owner.getRecordComponents())
+                                .anyMatch(component -> component.getAccessor().equals(call.method())))
+                || (call.method().getParameterCount() == 0
+                        && call.use() == Use.RESULT
+                        && call.method().getName().matches("get[A-Z]\\w*"));
+    }
+
+    private boolean isLate(Call call) {
+        return isLazy(call) || isFuture(call) || isSubscription(call) || isTask(call) || isAsync(call);
+    }
+
+    /** Not every Publisher is lazy: a query of jOOQ is one, and its builder's methods return it. */
+    private static boolean isLazy(Call call) {
+        Class<?> type = call.method().getReturnType();
+        ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
+        return adapter != null
+                && adapter.getReactiveType() == type
+                && adapter.getDescriptor().isDeferred();
+    }
+
+    private static boolean isFuture(Call call) {
+        Class<?> type = call.method().getReturnType();
+        return Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type);
+    }
+
+    private static boolean isSubscription(Call call) {
+        return call.method().getReturnType().getName().equals("reactor.core.Disposable");
+    }
+
+    private static boolean isTask(Call call) {
+        return Executor.class.isAssignableFrom(call.owner())
+                && call.method().getName().equals("execute");
+    }
+
+    /** The annotation has an effect only on a bean, and only with {@code @EnableAsync}. */
+    private boolean isAsync(Call call) {
+        if (!context.containsLocalBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
+                || !(context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans)) {
+            return false;
+        }
+        String[] names = beans.getBeanNamesForType(call.owner(), false, false);
+        return names.length > 0
+                && Stream.of(names)
+                        .allMatch(name -> isAsync(call.method(), AutoProxyUtils.determineTargetClass(beans, name)));
+    }
+
+    private static boolean isAsync(Method method, @Nullable Class<?> type) {
+        return type != null
+                && (AnnotatedElementUtils.hasAnnotation(type, Async.class)
+                        || AnnotatedElementUtils.hasAnnotation(
+                                ClassUtils.getMostSpecificMethod(method, type), Async.class));
+    }
+
+    private String remedy(Call call) {
+        if (isLazy(call) || isSubscription(call)) {
+            return "Block on the result" + (isLazy(call) ? "" : " instead of subscribing")
+                    + ", as in order -> repository.save(order).block(), or .blockLast() for a Flux.";
+        }
+        String threads = " For more parallel calls, raise spring.cloud.gcp.pubsub.subscriber.executor-threads.";
+        if (isFuture(call)) {
+            return "Wait for the future, as in order -> service.process(order).join(), or .get()." + threads;
+        }
+        return (isTask(call) ? "Do the work in the handler." : "Remove @Async, or call a method without it.") + threads;
+    }
+}

@@ -1,0 +1,127 @@
+package io.leasehold.spring.pubsub.internal;
+
+import com.google.api.core.ApiService;
+import com.google.api.core.ApiService.State;
+import com.google.api.gax.batching.FlowControlSettings;
+import com.google.cloud.pubsub.v1.Subscriber;
+import com.google.cloud.spring.pubsub.support.SubscriberFactory;
+import io.leasehold.internal.Causes;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The subscribers from one start of a listener to its stop: one for each step of its {@link Prefetch}. They stop together. Thread-safe. */
+final class Subscribers extends ApiService.Listener {
+    private final String subscription;
+    private final List<SubscriberFactory> factories;
+    private final Prefetch prefetch;
+    private final Runnable subscribeAgain;
+    private final List<Subscriber> all = new CopyOnWriteArrayList<>();
+
+    private volatile boolean stopped;
+    private volatile @Nullable String failure;
+    private boolean adding;
+
+    /** @param subscribeAgain creates a subscriber on the calling thread, and passes it to {@link #started} */
+    Subscribers(String subscription, List<SubscriberFactory> factories, Prefetch prefetch, Runnable subscribeAgain) {
+        this.subscription = subscription;
+        this.factories = factories;
+        this.prefetch = prefetch;
+        this.subscribeAgain = subscribeAgain;
+    }
+
+    /** To be called on the thread that then creates the first subscriber. */
+    void limitNext() {
+        FlowControls.chooseNext(factories, subscription, prefetch);
+    }
+
+    /** Returns false if the calling thread is adding a subscriber. Otherwise none is added from now on. */
+    synchronized boolean retire() {
+        stopped |= !adding;
+        return !adding;
+    }
+
+    void started(Subscriber subscriber) {
+        FlowControls.forgetNext();
+        all.add(subscriber);
+        subscriber.addListener(this, Runnable::run);
+        if (stopped || subscriber.state() == State.FAILED) {
+            stop();
+        }
+        measure(unchanged -> {});
+    }
+
+    /** Passes an observation to the limit, and adds a subscriber if the limit then grows. */
+    void measure(Consumer<Prefetch> observation) {
+        if (prefetch.isGrowing()) {
+            observation.accept(prefetch);
+            growIfDue();
+        }
+    }
+
+    private synchronized void growIfDue() {
+        if (stopped || adding || all.isEmpty() || !prefetch.grow()) {
+            return;
+        }
+        adding = true;
+        try {
+            limitNext();
+            subscribeAgain.run();
+        } catch (RuntimeException e) {
+            failure = "a further subscriber of " + subscription + " can't start: "
+                    + Causes.root(e).getMessage();
+        } finally {
+            FlowControls.forgetNext();
+            adding = false;
+        }
+    }
+
+    @Override
+    public void stopping(State from) {
+        stop();
+    }
+
+    @Override
+    public void failed(State from, Throwable cause) {
+        stop();
+    }
+
+    private void stop() {
+        stopped = true;
+        all.forEach(Subscriber::stopAsync);
+    }
+
+    boolean hasAutomaticLimit() {
+        return prefetch.isAutomatic();
+    }
+
+    /** How many messages the client will hold at most, or null before the first subscriber has started. */
+    @Nullable
+    Long limit() {
+        if (all.isEmpty()) {
+            return null;
+        } else if (prefetch.isAutomatic()) {
+            return Subscription.DEFAULT_PREFETCH;
+        }
+        // A test's mock of the subscriber has no settings.
+        FlowControlSettings settings = all.get(0).getFlowControlSettings();
+        Long limit = settings == null ? null : settings.getMaxOutstandingElementCount();
+        return limit == null ? Long.MAX_VALUE : limit;
+    }
+
+    /** Why the server has ended a subscriber, or null. */
+    @Nullable
+    String failure() {
+        return all.stream()
+                .filter(each -> each.state() == State.FAILED)
+                .map(each -> "the subscription " + each.getSubscriptionNameString() + " has ended: "
+                        + Causes.root(each.failureCause()).getMessage())
+                .findFirst()
+                .orElse(failure);
+    }
+
+    boolean isStopping() {
+        return all.stream().anyMatch(each -> each.state() == State.STOPPING);
+    }
+}

@@ -1,0 +1,227 @@
+package io.leasehold.spring.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import io.leasehold.Requirements;
+import io.leasehold.TestClock;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.PubSubClient;
+import io.leasehold.spring.support.PubSubEmulator;
+import io.leasehold.spring.support.Replica;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The order of a key's messages after a failure, on Google's emulator. A message's text is its key and its number. */
+@NullMarked
+@EnabledIf(value = "io.leasehold.Requirements#hasPubSubEmulator", disabledReason = Requirements.NO_EMULATOR)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class OrderingOnEmulatorCheck {
+    private final PubSubEmulator emulator = new PubSubEmulator();
+
+    OrderingOnEmulatorCheck() throws IOException {}
+
+    @AfterAll
+    void close() {
+        emulator.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void oneFailureKeepsTheOrderOfEachKey(boolean deadLetters, boolean batches) {
+        try (Shop shop = new Shop(true, deadLetters)) {
+            List<String> failed = new CopyOnWriteArrayList<>();
+            shop.start(batches, text -> {
+                // A batch fails once, and then the message alone.
+                if (text.endsWith("-3") && failed.stream().filter(text::equals).count() < (batches ? 2 : 1)) {
+                    failed.add(text);
+                    throw new IllegalStateException("The database is away");
+                }
+            });
+            // The first messages widen the prefetch limit, so the later ones can arrive on either stream.
+            for (int from : List.of(0, 20)) {
+                IntStream.range(0, 10).forEach(key -> shop.publish("k" + key, from, from + 20));
+                await().until(() -> shop.stored.size() == 10 * (from + 20));
+            }
+
+            IntStream.range(0, 10)
+                    .forEach(key -> assertThat(shop.storedOf("k" + key)).isEqualTo(texts("k" + key, 0, 40)));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withoutDeadLettersLaterMessagesWaitForOneThatWasNacked(boolean batches) {
+        try (Shop shop = new Shop(true, false)) {
+            AtomicInteger failures = new AtomicInteger();
+            shop.publish("a", 0, 30);
+            shop.start(batches, text -> {
+                if (text.equals("a-3") && failures.incrementAndGet() <= 8) {
+                    shop.clock.skip(Duration.ofSeconds(2));
+                    throw new IllegalStateException("The row is locked");
+                }
+            });
+
+            await().until(() -> shop.stored.size() == 30);
+            assertThat(shop.stored).isEqualTo(texts("a", 0, 30));
+        }
+    }
+
+    @Test
+    void aBadMessageHoldsUpOnlyItsKeyAndOnlyForALimitedTime() {
+        try (Shop shop = new Shop(true, false)) {
+            AtomicInteger failures = new AtomicInteger();
+            shop.publish("a", 0, 5);
+            shop.start(false, text -> {
+                if (text.equals("a-2")) {
+                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
+                    throw new IllegalStateException("The order is invalid");
+                }
+            });
+            await().until(() -> failures.get() > 3);
+            shop.publish("b", 0, 5);
+            await().until(() -> shop.storedOf("b").size() == 5);
+            assertThat(shop.storedOf("a")).containsExactly("a-0", "a-1");
+
+            shop.clock.skip(KeyOrder.KEY_TIME);
+            await().until(() -> shop.storedOf("a").size() == 4);
+            shop.publish("a", 5, 6);
+
+            await().until(() -> shop.stored.contains("a-5"));
+        }
+    }
+
+    @Test
+    void withDeadLettersLaterMessagesUseNoAttemptsForABadOne() {
+        try (Shop shop = new Shop(true, true)) {
+            AtomicInteger failures = new AtomicInteger();
+            shop.publish("a", 0, 5);
+            shop.start(false, text -> {
+                if (text.equals("a-2")) {
+                    failures.incrementAndGet();
+                    shop.clock.skip(KeyOrder.RETRY_TIME);
+                    throw new IllegalStateException("The order is invalid");
+                }
+            });
+
+            // Five deliveries, and one retry of the first.
+            await().until(() -> failures.get() == 6);
+            assertThat(shop.stored).containsExactly("a-0", "a-1", "a-3", "a-4");
+        }
+    }
+
+    @Test
+    void theEmulatorDeadLettersAMessageThatAlwaysFails() {
+        try (Shop shop = new Shop(false, true)) {
+            shop.publish("", 0, 1);
+            shop.start(false, text -> {
+                throw new IllegalStateException("The order is invalid");
+            });
+
+            await().untilAsserted(
+                            () -> assertThat(emulator.pull(shop.name + "-dead")).containsExactly("-0"));
+        }
+    }
+
+    /** The clock stands still, so a retry would never come. */
+    @Test
+    void anUnorderedSubscriptionIgnoresTheKeys() {
+        try (Shop shop = new Shop(false, false)) {
+            AtomicInteger failures = new AtomicInteger();
+            shop.clock = TestClock.stopped();
+            shop.publish("a", 0, 5);
+            shop.start(false, text -> {
+                if (text.equals("a-0")) {
+                    failures.incrementAndGet();
+                    throw new IllegalStateException("The order is invalid");
+                }
+            });
+
+            await().until(() -> failures.get() > 1);
+            shop.publish("a", 5, 6);
+            await().until(() -> shop.stored.size() == 5);
+        }
+    }
+
+    @Test
+    void aStopEndsARetryAndHandlesNoLaterMessage() {
+        try (Shop shop = new Shop(true, false)) {
+            AtomicInteger failures = new AtomicInteger();
+            shop.clock = TestClock.stopped();
+            shop.publish("a", 0, 5);
+            Replica leader = shop.start(false, text -> {
+                if (text.equals("a-2") && failures.incrementAndGet() == 1) {
+                    throw new IllegalStateException("The database is away");
+                }
+            });
+            await().until(() -> failures.get() == 1);
+
+            leader.close();
+            assertThat(shop.stored).containsExactly("a-0", "a-1");
+        }
+    }
+
+    private static List<String> texts(String key, int from, int to) {
+        return IntStream.range(from, to).mapToObj(number -> key + "-" + number).toList();
+    }
+
+    private final class Shop implements AutoCloseable {
+        final String name = "orders-" + UUID.randomUUID();
+        final List<String> stored = new CopyOnWriteArrayList<>();
+        final List<Replica> started = new CopyOnWriteArrayList<>();
+        TestClock clock = TestClock.running();
+
+        Shop(boolean ordered, boolean deadLetters) {
+            emulator.create(name, ordered, deadLetters ? 5 : 0);
+        }
+
+        void publish(String key, int from, int to) {
+            emulator.publish(name, key, texts(key, from, to));
+        }
+
+        List<String> storedOf(String key) {
+            return stored.stream().filter(text -> text.startsWith(key + "-")).toList();
+        }
+
+        /** A call stores all of its messages or none. */
+        Replica start(boolean batches, Consumer<String> check) {
+            Consumer<List<String>> store = texts -> {
+                texts.forEach(check);
+                stored.addAll(texts);
+            };
+            Replica leader = Replica.start(MemoryStores.lease(), context -> {
+                clock.applyTo(context);
+                PubSubClient.connect(context, "127.0.0.1:" + emulator.port());
+                context.registerBean("orders", PubSubListenerContainer.class, () -> {
+                    PubSubTemplate template = context.getBean(PubSubTemplate.class);
+                    return batches
+                            ? PubSubListenerContainer.forBatches(template, name, String.class, 100, store::accept)
+                            : new PubSubListenerContainer(
+                                    template, name, String.class, text -> store.accept(List.of(text)));
+                });
+            });
+            started.add(leader);
+            return leader;
+        }
+
+        @Override
+        public void close() {
+            started.forEach(Replica::close);
+        }
+    }
+}
