@@ -12,7 +12,7 @@ import java.lang.annotation.Target;
  * <ul>
  *   <li>On a listener method, such as one with {@code @JmsListener}, {@code @KafkaListener}, {@code @RabbitListener},
  *       {@code @PulsarListener} or {@code @SqsListener}: the listener's container runs on the leader only. The listener
- *       needs an id.
+ *       needs no id. It has to finish its work before it returns, unless it is an SQS listener that returns a future.
  *   <li>On another method that receives messages, such as a {@code @RabbitHandler}, a {@code @ServiceActivator} or a
  *       function of Spring Cloud Stream: the source of its messages runs on the leader only. If the starter can't find
  *       that source, the application fails to start. If another container that follows a lease may be the source, the

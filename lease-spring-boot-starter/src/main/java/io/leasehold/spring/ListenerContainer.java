@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
@@ -38,9 +39,10 @@ public class ListenerContainer {
         ContainerAdapter.ACCESSOR.register(ListenerContainer.class, ListenerContainer::adapter);
     }
 
-    private final String name;
     private final SmartLifecycle lifecycle;
     private final MessageGate gate;
+    private volatile String name;
+    private volatile UnaryOperator<String> namesOfIds = UnaryOperator.identity();
     private volatile boolean entered;
 
     /**
@@ -57,6 +59,7 @@ public class ListenerContainer {
 
     /**
      * {@return the listener's id or the bean's name} It is used in {@code lease.listeners}, logs and health details.
+     * A {@link LeaderOnly} listener without an id is named after its bean and its method.
      */
     public final String name() {
         return name;
@@ -272,6 +275,14 @@ public class ListenerContainer {
         }
 
         @Override
+        public void rename(UnaryOperator<String> namesOfIds) {
+            container.namesOfIds = namesOfIds;
+            String name = namesOfIds.apply(container.name);
+            container.name = name;
+            container.gate.rename(name);
+        }
+
+        @Override
         public SmartLifecycle lifecycle() {
             return container.lifecycle;
         }
@@ -341,7 +352,8 @@ public class ListenerContainer {
 
         @Override
         public @Nullable String mainListener() {
-            return container instanceof DependentContainer dependent ? dependent.mainListener() : null;
+            String id = container instanceof DependentContainer dependent ? dependent.mainListener() : null;
+            return id == null ? null : container.namesOfIds.apply(id);
         }
 
         @Override

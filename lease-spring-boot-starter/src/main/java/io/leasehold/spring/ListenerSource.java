@@ -16,7 +16,7 @@ import org.springframework.context.SmartLifecycle;
  *
  * <p>{@code lease.listeners} can then name the container. You can also put {@code @LeaderOnly} beside a listener
  * annotation of that technology, if the listener annotation has an attribute {@code id} and is annotated with Spring's
- * {@code @MessageMapping}.
+ * {@code @MessageMapping}. That id has to be the container's name.
  */
 @FunctionalInterface
 public interface ListenerSource {

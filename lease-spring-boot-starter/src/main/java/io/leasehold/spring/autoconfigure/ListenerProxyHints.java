@@ -1,6 +1,8 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.internal.container.ListenerGuard;
+import io.leasehold.spring.internal.listener.ListenerCall;
+import java.lang.reflect.Field;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -64,6 +66,11 @@ final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistratio
             PULSAR + "adapter.PulsarRecordMessageToSpringMessageListenerAdapter",
             PULSAR + "adapter.PulsarBatchMessagesToSpringMessageListenerAdapter");
 
+    /** No proxy guards them, but their fields are read like those of the other adapters. */
+    private static final List<String> SQS_ADAPTERS = List.of(
+            "io.awspring.cloud.sqs.listener.AsyncComponentAdapters$BlockingMessageListenerAdapter",
+            "io.awspring.cloud.sqs.listener.adapter.AbstractMethodInvokingListenerAdapter");
+
     private static final String PUB_SUB_SOURCE =
             "com.google.cloud.spring.pubsub.integration.inbound.PubSubMessageSource";
 
@@ -72,6 +79,8 @@ final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistratio
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
         listeners(loader).forEach(listener -> registerGuard(hints, listener, loader));
+        Stream.concat(listeners(loader).stream(), SQS_ADAPTERS.stream().flatMap(name -> find(name, loader).stream()))
+                .forEach(adapter -> registerFields(hints, adapter));
         find(PUB_SUB_SOURCE, loader)
                 .ifPresent(source ->
                         register(hints, ClassUtils.getAllInterfacesForClass(source), Stream.of(Lifecycle.class)));
@@ -93,6 +102,13 @@ final class ListenerProxyHints implements RuntimeHintsRegistrar, BeanRegistratio
                     .toList();
         }
         return present;
+    }
+
+    private static void registerFields(RuntimeHints hints, Class<?> adapter) {
+        for (Field field : ListenerCall.fieldsOf(adapter)) {
+            hints.reflection().registerField(field);
+            registerFields(hints, field.getType());
+        }
     }
 
     private static void registerGuard(RuntimeHints hints, Class<?> listener, @Nullable ClassLoader loader) {

@@ -2,7 +2,6 @@ package io.leasehold.spring.kafka;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.Objects;
@@ -80,6 +79,11 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
     }
 
     @Override
+    public boolean repliesLater() {
+        return listeners().anyMatch(each -> each instanceof AsyncRepliesAware aware && aware.isAsyncReplies());
+    }
+
+    @Override
     protected @Nullable String failure() {
         if (!container.isInExpectedState()) {
             return "a consumer has stopped abnormally; see the container's log";
@@ -121,9 +125,6 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         properties.setStopImmediate(true);
         Object listener = properties.getMessageListener();
         if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {
-            if (listeners().anyMatch(each -> each instanceof AsyncRepliesAware aware && aware.isAsyncReplies())) {
-                AsyncListeners.warn(name());
-            }
             properties.setMessageListener(guarded(listener, proxy -> {
                 if (listener instanceof Advised advised && properties.getAdviceChain().length > 0) {
                     // The container adds its interceptors to every proxy, so there must not be another proxy with them.

@@ -2,7 +2,6 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -40,6 +39,14 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
         return Stream.ofNullable(container.getMessageListener());
     }
 
+    /** Asks the target, because the container's interceptors see every call of its proxy. */
+    @Override
+    public boolean repliesLater() {
+        return listeners()
+                .map(listener -> Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(listener), listener))
+                .anyMatch(target -> target instanceof MessageListener listener && listener.isAsyncReplies());
+    }
+
     @Override
     protected @Nullable String failure() {
         return failures.of(container);
@@ -57,12 +64,6 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
         Object listener = container.getMessageListener();
         if (listener == null || isGuarded(listener)) {
             return;
-        }
-        // Asks the target, because the container's interceptors see every call of its proxy.
-        if (Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(listener), listener)
-                        instanceof MessageListener target
-                && target.isAsyncReplies()) {
-            AsyncListeners.warn(name());
         }
         if (listener instanceof Advised proxy && !proxy.isFrozen()) {
             // Changes the existing proxy, because setting a listener would add the interceptors a second time.

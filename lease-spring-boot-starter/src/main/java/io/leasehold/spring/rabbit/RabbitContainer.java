@@ -3,7 +3,6 @@ package io.leasehold.spring.rabbit;
 import com.rabbitmq.client.Channel;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.listener.AsyncListeners;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.lang.reflect.Modifier;
@@ -63,6 +62,11 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     }
 
     @Override
+    public boolean repliesLater() {
+        return listeners().anyMatch(each -> each instanceof MessageListener listener && listener.isAsyncReplies());
+    }
+
+    @Override
     protected @Nullable String failure() {
         return failures.of(container);
     }
@@ -83,9 +87,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         }
         MessageListener listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
-            if (listener.isAsyncReplies()) {
-                AsyncListeners.warn(name());
-            }
             container.setMessageListener(guardedProxy(listener));
         }
     }

@@ -54,6 +54,11 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
                 .map(listener -> listener instanceof Guarded<?> guarded ? guarded.listener() : listener);
     }
 
+    @Override
+    public boolean awaitsFutures() {
+        return true;
+    }
+
     /** Skips a running container, whose options and listener can't be changed. A later call configures it. */
     @Override
     protected void holdBack() {

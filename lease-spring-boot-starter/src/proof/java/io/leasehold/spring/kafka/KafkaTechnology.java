@@ -3,10 +3,14 @@ package io.leasehold.spring.kafka;
 import io.leasehold.spring.support.BootModules;
 import io.leasehold.spring.support.KafkaNode;
 import io.leasehold.spring.support.ListenerTechnology;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -98,6 +102,21 @@ final class KafkaTechnology implements ListenerTechnology {
     /** Records with the same key keep their order. */
     void publish(String destination, String key, String text) {
         new KafkaTemplate<>(producers).send(destination, key, text).join();
+    }
+
+    /** Lets a group stop at the beginning of a topic that exists. */
+    void commitOffsets(String group, String topic) {
+        try (Admin admin = Admin.create(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, node.address()))) {
+            Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                offsets.put(new TopicPartition(topic, partition), new OffsetAndMetadata(0));
+            }
+            admin.alterConsumerGroupOffsets(group, offsets)
+                    .all()
+                    .toCompletionStage()
+                    .toCompletableFuture()
+                    .join();
+        }
     }
 
     record Orders(Consumer<String> handler) {

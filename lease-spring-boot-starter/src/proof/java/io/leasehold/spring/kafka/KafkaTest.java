@@ -10,16 +10,15 @@ import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
@@ -123,21 +122,19 @@ class KafkaTest extends ListenerContract {
         assertThat(recovered).isEmpty();
     }
 
+    /** An id would move the listener to a new group, which by default begins behind the waiting records. */
     @Test
-    void anOffsetWaitsForTheReturnedFuture(CapturedOutput output) {
-        Asynchronous listener = new Asynchronous();
-        KAFKA.publish(destination() + "-own", "key", "completes");
-        KAFKA.publish(destination() + "-own", "key", "stays open");
-        ListeningReplica replica = startWith(context -> context.registerBean(Asynchronous.class, () -> listener));
-        await().until(() -> listener.begun.size() == 2);
+    void aListenerWithoutAnIdStaysInItsGroup() {
+        String topic = destination() + "-own";
+        IntStream.range(0, 100).forEach(number -> KAFKA.publish(topic, "waiting " + number));
+        KAFKA.commitOffsets(destination(), topic);
+        List<String> received = new CopyOnWriteArrayList<>();
 
-        replica.context().stop();
-        replica.context().start();
-        await().until(() -> listener.begun.size() > 2);
-        assertThat(listener.begun).containsExactly("completes", "stays open", "stays open");
-        assertThat(output)
-                .containsOnlyOnce("Listener own is asynchronous")
-                .doesNotContain("Listener orders is asynchronous");
+        ListeningReplica replica =
+                startWith(context -> context.registerBean("shop", WithoutId.class, () -> new WithoutId(received)));
+
+        await().until(() -> received.size() >= 100);
+        assertThat(replica.listeners().running()).contains("shop.receive");
     }
 
     private void refuseThenHandle(Consumer<GenericApplicationContext> customizer) {
@@ -288,13 +285,11 @@ class KafkaTest extends ListenerContract {
         }
     }
 
-    static class Asynchronous {
-        private final List<String> begun = new CopyOnWriteArrayList<>();
-
-        @KafkaListener(id = "own", groupId = "${destination}-own", topics = "${destination}-own")
-        CompletableFuture<Void> receive(String text) {
-            begun.add(text);
-            return text.equals("completes") ? CompletableFuture.completedFuture(null) : new CompletableFuture<>();
+    record WithoutId(List<String> received) {
+        @LeaderOnly
+        @KafkaListener(topics = "${destination}-own", properties = "auto.offset.reset=latest")
+        void receive(String text) {
+            received.add(text);
         }
     }
 }

@@ -122,6 +122,16 @@ class RetryTopicsTest {
     }
 
     @Test
+    void theyAreNamedAndPausedWithAListenerThatHasNoId() {
+        ApplicationContext context = start(WithoutId.class);
+        String name = "retryTopicsTest.WithoutId.receive";
+        assertThat(followers(context, "shop")).containsExactly(name, name + "-dlt", name + "-retry");
+
+        await().until(() -> context.getBean(LeaderLifecycle.class).pause(name));
+        assertThat(running(context)).isEmpty();
+    }
+
+    @Test
     void aNamedRetryContainerTakesNoOtherAlong() {
         assertThat(followers(start(Configured.class, "lease.listeners=orders-retry-0"), "shop"))
                 .containsExactly("orders-retry-0");
@@ -228,6 +238,13 @@ class RetryTopicsTest {
     static class OnClass {
         @LeaderOnly
         @KafkaHandler
+        void receive(String text) {}
+    }
+
+    static class WithoutId {
+        @LeaderOnly
+        @RetryableTopic(attempts = "2")
+        @KafkaListener(topics = "${destination}")
         void receive(String text) {}
     }
 

@@ -6,6 +6,7 @@ import static org.mockito.Mockito.when;
 
 import io.awspring.cloud.sqs.annotation.SqsListener;
 import io.leasehold.spring.internal.leaderonly.ListenerAnnotations;
+import io.leasehold.spring.internal.listener.ListenerCall;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
@@ -17,6 +18,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.transaction.RabbitTransactionManager;
@@ -30,7 +33,9 @@ import org.springframework.jms.connection.JmsTransactionManager;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.messaging.handler.HandlerMethod;
 import org.springframework.pulsar.annotation.PulsarListener;
+import org.springframework.pulsar.annotation.PulsarListenerAnnotationBeanPostProcessor;
 import org.springframework.pulsar.transaction.PulsarTransactionManager;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.ClassUtils;
@@ -97,6 +102,36 @@ class MessagingInternalsTest {
         assertThat(Listeners.class.getMethods())
                 .as("Adapt ListenerAnnotations")
                 .allMatch(method -> ListenerAnnotations.on(method).size() == 1);
+    }
+
+    /** Otherwise a listener without an id is refused, and an {@code @Async} listener isn't. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter",
+                "org.springframework.kafka.listener.adapter.RecordMessagingMessageListenerAdapter",
+                "org.springframework.amqp.rabbit.listener.adapter.MessagingMessageListenerAdapter",
+                "org.springframework.pulsar.listener.adapter.PulsarRecordMessageToSpringMessageListenerAdapter",
+                "io.awspring.cloud.sqs.listener.adapter.MessagingMessageListenerAdapter"
+            })
+    void theFieldsOfEachAdapterLeadToItsMethod(String adapter) {
+        assertThat(leadsToMethod(ClassUtils.resolveClassName(adapter, null)))
+                .as("Adapt ListenerCall")
+                .isTrue();
+    }
+
+    private static boolean leadsToMethod(Class<?> type) {
+        return HandlerMethod.class.isAssignableFrom(type)
+                || ListenerCall.fieldsOf(type).stream().anyMatch(field -> leadsToMethod(field.getType()));
+    }
+
+    /** {@code UnnamedListenersTest} has the other brokers. The tests lack Pulsar's client, which its containers need. */
+    @Test
+    void pulsarNumbersItsContainersLikeTheOthers() {
+        assertThat((String) ReflectionTestUtils.getField(
+                        PulsarListenerAnnotationBeanPostProcessor.class, "GENERATED_ID_PREFIX"))
+                .as("Adapt UnnamedListeners")
+                .endsWith("EndpointContainer#");
     }
 
     @EnableIntegration

@@ -32,8 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.aot.generate.GenerationContext;
+import org.springframework.aot.hint.FieldHint;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeHint;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.beans.factory.aot.AotServices;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
@@ -158,6 +160,17 @@ class RuntimeHintsTest {
     @Test
     void theListedListenersExist() {
         assertThat(ListenerProxyHints.LISTENERS).allMatch(name -> ClassUtils.isPresent(name, null));
+    }
+
+    @Test
+    void theFieldsThatLeadToAListenersMethodHaveHints() {
+        assertThat(HINTS.reflection().typeHints().flatMap(TypeHint::fields).map(FieldHint::getName))
+                .contains(
+                        "handlerAdapter",
+                        "handlerMethod",
+                        "invokerHandlerMethod",
+                        "handlers",
+                        "blockingMessageListener");
     }
 
     @Test

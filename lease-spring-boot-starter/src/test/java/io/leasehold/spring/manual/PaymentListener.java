@@ -18,7 +18,7 @@ class PaymentListener {
     }
 
     @LeaderOnly
-    @JmsListener(id = "payments", destination = "payments")
+    @JmsListener(destination = "payments")
     @Transactional
     void receive(String payment, @Header("paymentId") String id) {
         int inserted = jdbc.sql("insert into received (id) values (?) on conflict do nothing")

@@ -6,6 +6,7 @@ import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.work.MessageCounts;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
@@ -20,6 +21,9 @@ public interface ContainerAdapter {
     }
 
     String name();
+
+    /** Replaces the ids of the container and of its main listener by their names. To be called before it joins a group. */
+    void rename(UnaryOperator<String> namesOfIds);
 
     /** Identifies the container. A source creates a new {@code ListenerContainer} for it on each call. */
     SmartLifecycle lifecycle();
@@ -47,7 +51,7 @@ public interface ContainerAdapter {
     @Nullable
     String handlerFailure();
 
-    /** See {@link DependentContainer}. Null for other containers. */
+    /** The name for the id of {@link DependentContainer}. Null for other containers. */
     @Nullable
     String mainListener();
 

@@ -49,8 +49,9 @@ final class ManagedContainer {
         return container.lifecycle() == other.lifecycle();
     }
 
-    boolean dependsOn(String listener) {
-        return listener.equals(container.mainListener());
+    /** Whether it reads a retry topic of the listener, or serves a further annotation of the same method. */
+    boolean belongsTo(String listener) {
+        return listener.equals(container.mainListener()) || name().startsWith(listener + "#");
     }
 
     Set<String> outsideSources() {

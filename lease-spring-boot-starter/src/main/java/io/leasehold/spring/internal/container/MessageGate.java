@@ -37,17 +37,22 @@ public final class MessageGate {
     /** The failure of the message that this thread is refusing. */
     private static final ThreadLocal<@Nullable Throwable> FAILURE = new ThreadLocal<>();
 
-    private final String name;
-    private final String subject;
     private final InFlight messages = new InFlight();
     private final AtomicBoolean refusing = new AtomicBoolean();
 
+    private volatile String name;
+    private volatile String subject;
     private volatile @Nullable Group group;
     private volatile MessageCounts counts = new MessageCounts();
 
     public MessageGate(String name) {
         this.name = name;
         this.subject = "a message for " + name;
+    }
+
+    public void rename(String renamed) {
+        name = renamed;
+        subject = "a message for " + renamed;
     }
 
     public void join(Group joined) {

@@ -73,7 +73,7 @@ public final class WorkOperations {
 
     /** Says why resumed work hasn't started yet. */
     public Optional<String> delayedResume(String name) {
-        return group.delayedResume(each -> name.equals(Pauses.ALL) || name.equals(each.name()) || each.dependsOn(name));
+        return group.delayedResume(each -> name.equals(Pauses.ALL) || name.equals(each.name()) || each.belongsTo(name));
     }
 
     void warnOfUnknownPauses(Lease term) {
@@ -91,7 +91,7 @@ public final class WorkOperations {
         }
     }
 
-    /** Returns the affected names. A job includes its further schedules, and a listener its retry topics. */
+    /** Returns the affected names. A job includes its further schedules, and a listener its further containers. */
     private Set<String> set(String name, boolean paused) {
         if (!group.lease().keepsState()) {
             throw new IllegalStateException(
@@ -111,7 +111,7 @@ public final class WorkOperations {
         }
         Set<String> affected = new TreeSet<>(Set.of(name));
         jobs.names().stream().filter(job -> job.startsWith(name + "#")).forEach(affected::add);
-        group.containers().stream().filter(each -> each.dependsOn(name)).forEach(each -> affected.add(each.name()));
+        group.containers().stream().filter(each -> each.belongsTo(name)).forEach(each -> affected.add(each.name()));
         pauses.set(term, affected, paused);
         LOG.info("{}: an operator has {} {}", term, paused ? "paused" : "resumed", affected);
         group.followPauses();

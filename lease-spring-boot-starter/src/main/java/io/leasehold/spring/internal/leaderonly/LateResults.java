@@ -14,10 +14,17 @@ final class LateResults {
     private LateResults() {}
 
     /** Kotlin compiles a suspend function to a method with this last parameter. */
-    static boolean isSuspending(Method method) {
+    private static boolean isSuspending(Method method) {
         Class<?>[] parameters = method.getParameterTypes();
         return parameters.length > 0
                 && parameters[parameters.length - 1].getName().equals("kotlin.coroutines.Continuation");
+    }
+
+    /** What a method with a {@link #remedy} is, or what it returns. */
+    static String describe(Method method) {
+        return isSuspending(method)
+                ? "is a suspend function"
+                : "returns " + method.getReturnType().getSimpleName();
     }
 
     /** How the method can finish its work before it returns. Null if it does that already, as far as its signature shows. */

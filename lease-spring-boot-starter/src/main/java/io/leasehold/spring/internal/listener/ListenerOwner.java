@@ -6,4 +6,14 @@ import java.util.stream.Stream;
 public interface ListenerOwner extends GuardedContainer {
     /** The listeners and their visible delegates, or proxies of them. */
     Stream<?> listeners();
+
+    /** Whether a message counts as running until the future of its listener has completed. */
+    default boolean awaitsFutures() {
+        return false;
+    }
+
+    /** Whether the listener tells its container that its work continues after the call. */
+    default boolean repliesLater() {
+        return false;
+    }
 }

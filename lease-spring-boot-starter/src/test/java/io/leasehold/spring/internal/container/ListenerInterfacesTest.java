@@ -17,7 +17,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.BatchMessageListener;
 import org.springframework.amqp.core.Message;
@@ -27,8 +26,6 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.adapter.AbstractAdaptableMessageListener;
 import org.springframework.amqp.rabbit.support.ListenerContainerAware;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.kafka.core.ConsumerFactory;
@@ -40,7 +37,6 @@ import org.springframework.util.ClassUtils;
 import software.amazon.awssdk.services.sqs.SqsAsyncClient;
 
 /** A container decides by the types of its listener how to call it and when to acknowledge, so a guard must hide none. */
-@ExtendWith(OutputCaptureExtension.class)
 @Tag("slow")
 class ListenerInterfacesTest {
 
@@ -65,28 +61,25 @@ class ListenerInterfacesTest {
     }
 
     @Test
-    void aRabbitListenerKeepsItsInterfacesAndTheirAnswers(CapturedOutput output) {
+    void aRabbitListenerKeepsItsInterfacesAndTheirAnswers() {
         var listener = new Batches();
         var container = new SimpleMessageListenerContainer(mock(ConnectionFactory.class));
         container.setMessageListener(listener);
         var guarded = (MessageListener) assertKeepsInterfaces(container, container::getMessageListener);
 
-        assertThat(guarded.isAsyncReplies()).isTrue();
         assertThat(((ListenerContainerAware) guarded).expectedQueueNames()).containsExactly("replies");
         assertThat(((AbstractAdaptableMessageListener) guarded).maySettleDelivery())
                 .isFalse();
         guarded.containerAckMode(AcknowledgeMode.NONE);
         assertThat(listener.mode).isEqualTo(AcknowledgeMode.NONE);
-        assertThat(output).containsOnlyOnce("Listener orders is asynchronous");
     }
 
     @Test
-    void anAmqpListenerKeepsItsInterfaces(CapturedOutput output) {
+    void anAmqpListenerKeepsItsInterfaces() {
         var container = new RabbitAmqpListenerContainer(() -> mock(Connection.class));
         container.setQueueNames("orders");
         container.setupMessageListener(new Batches());
         assertKeepsInterfaces(container, container::getMessageListener);
-        assertThat(output).containsOnlyOnce("Listener orders is asynchronous");
     }
 
     @Test
@@ -119,11 +112,6 @@ class ListenerInterfacesTest {
 
         @Override
         public void onMessageBatch(List<Message> messages) {}
-
-        @Override
-        public boolean isAsyncReplies() {
-            return true;
-        }
 
         @Override
         public void containerAckMode(AcknowledgeMode mode) {

@@ -127,13 +127,13 @@ class WhatFollowsTest {
     }
 
     @Test
-    void anAnnotatedListenerWithoutAnIdIsRefused() {
+    void anAnnotatedListenerWithoutAContainerIsRefused() {
         standby.withBean(WithoutId.class)
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
                         .isInstanceOf(LeaseConfigurationException.class)
-                        .hasMessageContaining("its @KafkaListener has no id")
+                        .hasMessageContaining("WithoutId.receive: the container of a listener without an id can't be")
                         .hasMessageContaining("idIsGroup = false"));
     }
 

@@ -85,7 +85,7 @@ class LateResultsTest {
     }
 
     @Test
-    void aListenerMayBeReactiveBecauseItsCallsAreNeverSkipped() {
+    void aListenerMayBeReactiveIfItsContainerIsTheApplications() {
         ListenerContainer container = new ListenerContainer("prices", mock(SmartLifecycle.class));
         runner.withBean(MonoListener.class)
                 .withBean(ListenerSource.class, () -> () -> Stream.of(container))

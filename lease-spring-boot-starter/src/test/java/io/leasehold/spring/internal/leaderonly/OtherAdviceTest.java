@@ -25,7 +25,6 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
@@ -36,8 +35,6 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -47,6 +44,7 @@ import org.springframework.resilience.annotation.ConcurrencyLimit;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -101,11 +99,12 @@ class OtherAdviceTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void anAsynchronousListenerIsWarnedOf(CapturedOutput output) {
-        runner.withBean(AsyncListener.class)
+    void anAsyncListenerIsRefusedEvenIfItsContainerHidesItsMethod() {
+        runner.withUserConfiguration(WithAsync.class)
+                .withBean(AsyncListener.class)
                 .withBean("prices", Poller.class)
-                .run(context -> assertThat(output).contains("AsyncListener.receive is asynchronous"));
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("AsyncListener.receive is @Async"));
     }
 
     @Test
@@ -261,6 +260,9 @@ class OtherAdviceTest {
         @LeaderOnly
         public void run() {}
     }
+
+    @EnableAsync
+    static class WithAsync {}
 
     static class AsyncListener {
         @LeaderOnly

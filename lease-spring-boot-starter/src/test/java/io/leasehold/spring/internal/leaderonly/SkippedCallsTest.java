@@ -145,11 +145,12 @@ class SkippedCallsTest {
     }
 
     @Test
-    void aHandlerWhoseListenerHasNoIdIsRefused() {
+    void aHandlerWhoseListenerHasNoContainerIsRefused() {
         runner.withBean(WithoutId.class)
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasStackTraceContaining("Set the attribute id of @RabbitListener"));
+                        .hasStackTraceContaining(
+                                "WithoutId: the container of a listener without an id can't be found"));
     }
 
     @ParameterizedTest
