@@ -11,9 +11,11 @@ import static org.mockito.Mockito.verify;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonMerge;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -34,6 +36,7 @@ import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.HashMap;
@@ -129,6 +132,67 @@ class MapperSetupTest {
 
     record Summed(String customerName, @Nullable List<Immutable> totals) {}
 
+    static final class Settable {
+        public @Nullable Map<String, Immutable[]> totals;
+    }
+
+    record Wrapping(Settable part) {}
+
+    static final class Money {
+        final BigDecimal amount;
+
+        public Money(BigDecimal amount) {
+            this.amount = amount;
+        }
+    }
+
+    static class Shape {
+        public int corners;
+
+        Shape(int corners, String unused) {
+            this.corners = corners;
+        }
+    }
+
+    @JsonTypeName("square")
+    static final class Square extends Shape {
+        Square() {
+            super(4, "");
+        }
+    }
+
+    /** The mapper can't call the constructor of these classes by its parameters' names, and doesn't have to. */
+    static final class Healthy {
+        public @Nullable Money price;
+        public @Nullable Inner inner;
+        public final Immutable constant = new Immutable("constant", 1);
+
+        @JsonMerge
+        public Shape merged = new Shape(3, "");
+
+        @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+        @JsonSubTypes(@JsonSubTypes.Type(Square.class))
+        public @Nullable Shape shape;
+
+        @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+        @JsonSubTypes(@JsonSubTypes.Type(Square.class))
+        public List<Shape> shapes = List.of();
+
+        public List<Immutable> getTotals() {
+            return List.of(constant);
+        }
+
+        final class Inner {
+            public int count;
+
+            public Inner() {}
+
+            Healthy owner() {
+                return Healthy.this;
+            }
+        }
+    }
+
     record OwnContent(
             @JsonDeserialize(contentUsing = Iso.class) AtomicReference<Instant> at) {}
 
@@ -185,6 +249,8 @@ class MapperSetupTest {
                 new Refused("java.time.Instant", Referring.class, lenient2()),
                 new Refused("java.time.Instant", Flat.class, lenient2()),
                 new Refused("the constructor of " + Immutable.class.getName(), Immutable.class, lenient2()),
+                new Refused("the constructor of " + Immutable.class.getName(), Summed.class, lenient2()),
+                new Refused("the constructor of " + Immutable.class.getName(), Wrapping.class, lenient2()),
                 new Refused(
                         "spring.jackson2.* is set",
                         Order.class,
@@ -221,7 +287,6 @@ class MapperSetupTest {
                 new Read(SNAKE, order, snake3(), new ObjectMapper(new XmlFactory())),
                 new Read(CAMEL, order, new ObjectMapper().addHandler(new DeserializationProblemHandler() {})),
                 new Read(CAMEL, order, strictlyBuilt()),
-                new Read(CAMEL, new Summed("A", null), lenient2()),
                 new Read("{'customerName':'A','new':1}", new Tolerant("A"), new ObjectMapper()),
                 new Read(CAMEL, new HashMap<>(Map.of("customerName", "A")), new ObjectMapper()),
                 new Read(SNAKE, new NamedFor2("A"), lenient2()),
@@ -280,6 +345,18 @@ class MapperSetupTest {
     @Test
     void aReferenceWithItsOwnDeserializerNeedsNoModule() {
         reading(OwnContent.class, lenient2()).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aNestedClassThatIsCreatedInAnotherWayNeedsNoParameterNames() {
+        reading(Healthy.class, lenient2()).run(context -> {
+            assertThat(context).hasNotFailed();
+            await().until(() -> pubSub.open().contains("orders"));
+
+            String json = "{'price':1.5,'inner':{'count':1},'merged':{'corners':5},'shape':{'@type':'square'},"
+                    + "'shapes':[{'@type':'square'}]}";
+            assertThat(pubSub.deliver("orders", json.replace('\'', '"'))).isEqualTo("ack");
+        });
     }
 
     @Test
