@@ -5,6 +5,8 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.Acknowledgements;
 import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.GuardedContainer;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,7 +35,7 @@ import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
  * Endpoints that follow a lease as one container. They start in the order of their phases. Sources stop first, so that
  * their last messages still find their consumers.
  */
-class EndpointGroup extends ListenerContainer implements EndpointContainer, GuardedContainer {
+class EndpointGroup extends ListenerContainer implements EndpointContainer, GuardedContainer, SetupCheck {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointGroup.class);
 
     private final ApplicationContext context;
@@ -118,6 +120,14 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
                 .map(source -> source.warning(false))
                 .filter(Objects::nonNull)
                 .toList();
+    }
+
+    @Override
+    public void check(SetupProblems problems) {
+        endpoints.stream()
+                .filter(InboundEndpoint::isInbound)
+                .forEach(endpoint ->
+                        WrappedContainers.check(String.valueOf(endpoint.getBeanName()), endpoint, context, problems));
     }
 
     @Override

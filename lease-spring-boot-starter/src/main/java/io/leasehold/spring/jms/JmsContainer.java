@@ -2,11 +2,14 @@ package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
@@ -14,7 +17,7 @@ import org.springframework.jms.listener.MessageListenerContainer;
 import org.springframework.jms.listener.SimpleMessageListenerContainer;
 
 /** A JMS container with the guard in front of its listener. */
-final class JmsContainer extends ListenerContainer implements ListenerOwner {
+final class JmsContainer extends ListenerContainer implements ListenerOwner, SetupCheck {
     private static final Logger LOG = LoggerFactory.getLogger(JmsContainer.class);
     private static final String RECEIVE_TIMEOUT = "receiveTimeout";
     private static final long LONGEST_RECEIVE_MS = 5_000;
@@ -36,6 +39,11 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
     @Override
     public Stream<?> listeners() {
         return Stream.ofNullable(container.getMessageListener());
+    }
+
+    @Override
+    public void check(SetupProblems problems) {
+        JmsAcknowledgements.checkGuarded(name(), container, problems);
     }
 
     /** Doesn't detect a container that gives up reconnecting, because that looks like a stop by the application. */
@@ -86,7 +94,9 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner {
         container.setAutoStartup(false);
         Object listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
-            container.setMessageListener(guarded(listener));
+            Object guarded = guarded(listener);
+            JmsAcknowledgements.takeOver(container, (Advised) guarded);
+            container.setMessageListener(guarded);
             if (container instanceof SimpleMessageListenerContainer) {
                 LOG.warn(
                         "Listener {} uses a SimpleMessageListenerContainer, which keeps its consumer open while"

@@ -5,6 +5,7 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
 import io.leasehold.spring.internal.listener.ListenerRegistries;
+import io.leasehold.spring.internal.listener.WrappedContainerCheck;
 import jakarta.jms.MessageListener;
 import java.util.Collection;
 import java.util.Map;
@@ -31,6 +32,12 @@ final class LeaseJmsAutoConfiguration {
     @ConditionalOnMissingBean(name = "leaseJmsHandlers")
     ListenerBeans leaseJmsHandlers(ConfigurableListableBeanFactory beans) {
         return new ListenerBeans(beans, "leaseJmsListeners", MessageListener.class, SessionAwareMessageListener.class);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseJmsEndpointCheck")
+    WrappedContainerCheck leaseJmsEndpointCheck() {
+        return JmsAcknowledgements::check;
     }
 
     @Bean

@@ -4,6 +4,8 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -123,6 +125,7 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         container.setAutoStartup(false);
         ContainerProperties properties = container.getContainerProperties();
         properties.setStopImmediate(true);
+        KafkaCommits.turnOffAutoCommit(properties);
         Object listener = properties.getMessageListener();
         if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {
             properties.setMessageListener(guarded(listener, proxy -> {

@@ -5,6 +5,7 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.ListenerBeans;
 import io.leasehold.spring.internal.listener.ListenerRegistries;
+import io.leasehold.spring.internal.listener.WrappedContainerCheck;
 import java.util.Collection;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -39,6 +40,16 @@ final class LeaseKafkaAutoConfiguration {
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
     KafkaConnections leaseKafkaConnections() {
         return new KafkaConnections();
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(name = "leaseKafkaEndpointCheck")
+    WrappedContainerCheck leaseKafkaEndpointCheck() {
+        return (listener, candidate, problems) -> {
+            if (candidate instanceof MessageListenerContainer container) {
+                KafkaCommits.turnOffAutoCommit(container.getContainerProperties());
+            }
+        };
     }
 
     @Bean

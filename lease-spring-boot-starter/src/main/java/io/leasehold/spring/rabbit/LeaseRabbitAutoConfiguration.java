@@ -56,8 +56,14 @@ final class LeaseRabbitAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
-    RabbitConnections leaseRabbitConnections() {
-        return new RabbitConnections();
+    RabbitQueues leaseRabbitQueues(ConfigurableListableBeanFactory beans) {
+        return new RabbitQueues(beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    RabbitConnections leaseRabbitConnections(RabbitQueues queues) {
+        return new RabbitConnections(queues);
     }
 
     @Bean

@@ -29,6 +29,15 @@ import org.springframework.context.ApplicationListener;
  */
 final class RabbitConnections implements ContainerConnections, ApplicationListener<AmqpEvent> {
     private final Map<AbstractMessageListenerContainer, Consumers> containers = new WeakHashMap<>();
+    private final RabbitQueues queues;
+
+    RabbitConnections(RabbitQueues queues) {
+        this.queues = queues;
+    }
+
+    RabbitQueues queues() {
+        return queues;
+    }
 
     @Override
     public synchronized void onApplicationEvent(AmqpEvent event) {

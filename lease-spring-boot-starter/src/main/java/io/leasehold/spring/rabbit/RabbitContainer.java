@@ -5,6 +5,8 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,6 +22,7 @@ import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.adapter.AbstractAdaptableMessageListener;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopConfigException;
 import org.springframework.core.NativeDetector;
 import org.springframework.core.Ordered;
@@ -31,7 +34,7 @@ import org.springframework.core.PriorityOrdered;
  *
  * <p>During a {@linkplain RabbitStop stop}, the second check returns the prefetched messages to the queue.
  */
-final class RabbitContainer extends ListenerContainer implements ListenerOwner {
+final class RabbitContainer extends ListenerContainer implements ListenerOwner, SetupCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
 
     private final AbstractMessageListenerContainer container;
@@ -67,6 +70,11 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
     }
 
     @Override
+    public void check(SetupProblems problems) {
+        connections.queues().check(name(), container, problems);
+    }
+
+    @Override
     protected @Nullable String failure() {
         return failures.of(container);
     }
@@ -87,7 +95,9 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
         }
         MessageListener listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
-            container.setMessageListener(guardedProxy(listener));
+            MessageListener guarded = guardedProxy(listener);
+            ((Advised) guarded).addAdvice(0, new ReturnedMessages(name(), container, connections.queues()));
+            container.setMessageListener(guarded);
         }
     }
 
@@ -165,16 +175,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner {
                 }
             }
             throw new ImmediateRequeueAmqpException(refused);
-        }
-        // Refusing this retry would lose a message that is already acknowledged, or whose queue is deleted.
-        if (!container.isActive()
-                && !container.getAcknowledgeMode().isAutoAck()
-                && Stream.of(arguments)
-                        .anyMatch(argument -> argument instanceof Channel channel && !channel.isOpen())) {
-            LOG.warn(
-                    "Listener {} is handling a message on a closed channel, probably a retry during a hand-over. The next"
-                            + " leader may commit it too, so recognize duplicates by a key",
-                    name());
         }
     }
 

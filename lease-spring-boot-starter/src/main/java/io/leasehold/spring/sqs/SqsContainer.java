@@ -7,13 +7,17 @@ import io.awspring.cloud.sqs.listener.ContainerOptionsBuilder;
 import io.awspring.cloud.sqs.listener.MessageListenerContainer;
 import io.awspring.cloud.sqs.listener.SqsMessageListenerContainer;
 import io.awspring.cloud.sqs.listener.TaskExecutorAware;
+import io.awspring.cloud.sqs.listener.acknowledgement.handler.AcknowledgementMode;
 import io.awspring.cloud.sqs.listener.errorhandler.AsyncErrorHandler;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.MessageCounts;
+import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Objects;
@@ -26,7 +30,7 @@ import org.springframework.messaging.Message;
 
 /** An SQS container with the guard in front of its listener. A message is in flight until its future has completed. */
 final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends ContainerOptionsBuilder<B, O>>
-        extends ListenerContainer implements ListenerOwner {
+        extends ListenerContainer implements ListenerOwner, SetupCheck {
     private final AbstractMessageListenerContainer<T, O, B> container;
     private final QueuePolls polls = new QueuePolls();
     private boolean configured;
@@ -57,6 +61,17 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
     @Override
     public boolean awaitsFutures() {
         return true;
+    }
+
+    @Override
+    public void check(SetupProblems problems) {
+        if (container.getContainerOptions().getAcknowledgementMode() == AcknowledgementMode.ALWAYS) {
+            problems.add(new LeaseConfigurationException(
+                    "The listener '" + name() + "' follows a lease, and has SQS's acknowledgement mode ALWAYS."
+                            + " It would delete the messages that belong to the next leader.",
+                    "Use the mode ON_SUCCESS, which is the default. To keep deleting the messages that fail, give the"
+                            + " container an error handler that returns normally."));
+        }
     }
 
     /** Skips a running container, whose options and listener can't be changed. A later call configures it. */

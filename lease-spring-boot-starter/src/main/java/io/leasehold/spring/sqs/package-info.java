@@ -1,8 +1,8 @@
 /**
  * AWS SQS containers that follow a lease.
  *
- * <p>A message that is refused without the lease is not acknowledged. It is visible again after its visibility timeout,
- * unless the container always acknowledges.
+ * <p>A message that is refused without the lease is not acknowledged. It is visible again after its visibility timeout.
+ * The acknowledgement mode {@code ALWAYS} fails the start.
  */
 @NullMarked
 package io.leasehold.spring.sqs;

@@ -1,6 +1,7 @@
 package io.leasehold.spring.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
@@ -15,6 +16,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -115,6 +117,33 @@ class StreamBindersTest {
         }
     }
 
+    @Test
+    void aKafkaBindingWithAutoCommitLosesNoRefusedRecord() {
+        try (MessagingInstance leader =
+                start("kafka", 1, "spring.cloud.stream.kafka.binder.consumer-properties[enable.auto.commit]=true")) {
+            leader.work().beforeStoring = () -> {
+                if (leader.work().begun.get() == 1) {
+                    throw new IllegalStateException(new StateFenceException("memory", 1, 2));
+                }
+            };
+            publish(leader, leader);
+            await().until(() -> leader.replica().listeners().startFailures() > 0);
+            send(leader, "last");
+
+            await().until(() -> leader.work().stored.contains("last"));
+            assertThat(leader.work().stored).containsAll(ORDERS);
+        }
+    }
+
+    @Test
+    void aRabbitBindingWithoutAcknowledgementsIsRefusedIfItHasAGroup() {
+        String none = "spring.cloud.stream.rabbit.bindings.orders-in-0.consumer.acknowledge-mode=none";
+
+        assertThatThrownBy(() -> start("rabbit", 1, none).close()).hasStackTraceContaining("acknowledge mode NONE");
+        start("rabbit", 1, none, "spring.cloud.stream.bindings.orders-in-0.group=")
+                .close();
+    }
+
     private static void publish(MessagingInstance leader, MessagingInstance sender) {
         sender.work().proceed();
         ORDERS.forEach(order -> send(sender, order));
@@ -126,7 +155,7 @@ class StreamBindersTest {
                 .isTrue();
     }
 
-    private MessagingInstance start(String binder, int attempts) {
+    private MessagingInstance start(String binder, int attempts, String... properties) {
         String stream = "spring.cloud.stream.";
         String input = "bindings.orders-in-0.";
         return MessagingInstance.start(
@@ -147,6 +176,7 @@ class StreamBindersTest {
                                 stream + input + "consumer.back-off-initial-interval=1",
                                 stream + "rabbit." + input + "consumer.auto-bind-dlq=true",
                                 stream + "kafka." + input + "consumer.enable-dlq=true")
+                        .and(properties)
                         .applyTo(context));
     }
 

@@ -39,6 +39,29 @@ class JmsQueueTest extends ListenerContract {
                 "spring.jms.listener.session.acknowledge-mode=client");
     }
 
+    @Test
+    void aRefusedMessageComesAgainDespiteAutomaticAcknowledgement(CapturedOutput output) {
+        aRefusedMessageComesAgain(output, "spring.jms.listener.session.transacted=false");
+    }
+
+    @Test
+    void automaticAcknowledgementStillDropsAFailedMessage() {
+        ListeningReplica leader = start(
+                (lease, text) -> {
+                    if (text.equals("bad")) {
+                        throw new IllegalStateException("fails");
+                    }
+                },
+                "spring.jms.listener.session.transacted=false",
+                "spring.jms.listener.min-concurrency=1",
+                "spring.jms.listener.max-concurrency=1");
+        publish("bad");
+        publish("good");
+
+        await().until(() -> leader.received().done().contains("good"));
+        assertThat(leader.received().begun()).hasSize(2);
+    }
+
     @ParameterizedTest
     @CsvSource({"0, true", "30s, true", "1s, false", "-1, false"})
     void aLongReceiveTimeoutGetsAWarningAtStartup(String timeout, boolean warns, CapturedOutput output) {

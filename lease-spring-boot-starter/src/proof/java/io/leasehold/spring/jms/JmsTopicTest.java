@@ -86,6 +86,7 @@ class JmsTopicTest extends ListenerContract {
     @Test
     void aContainerThatKeepsItsConsumerWhileStoppedIsWarnedOf(CapturedOutput output) {
         SimpleMessageListenerContainer container = configure(new SimpleMessageListenerContainer());
+        container.setSessionTransacted(true);
         ListeningReplica replica = startWith(container);
         await().until(container::isRunning);
         replica.lease().stepDown();

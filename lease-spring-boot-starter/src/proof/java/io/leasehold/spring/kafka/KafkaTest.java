@@ -8,6 +8,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.support.LateWork;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,6 +48,27 @@ class KafkaTest extends ListenerContract {
 
     KafkaTest() {
         super(KAFKA);
+    }
+
+    @Test
+    void aHandOverLosesNoPolledRecordDespiteAutoCommit() {
+        String autoCommit = "spring.kafka.consumer.enable-auto-commit=true";
+        List<String> backlog = List.of("a", "b", "c", "d", "e");
+        backlog.forEach(this::publish);
+        ListeningReplica first = start(
+                (lease, text) -> {
+                    lease.rest(Duration.ofDays(1));
+                    stepDownAndAwaitTheStop(lease);
+                },
+                autoCommit);
+        await().until(() -> !first.received().done().isEmpty() && first.isIdle());
+        ListeningReplica next = startLeader(autoCommit);
+        publish("later");
+
+        await().until(() -> next.received().done().contains("later"));
+        await().untilAsserted(() -> assertThat(List.of(first, next))
+                .flatMap(replica -> replica.received().done())
+                .containsExactlyInAnyOrder("a", "b", "c", "d", "e", "later"));
     }
 
     @Test

@@ -206,32 +206,39 @@ class RabbitTest extends ListenerContract {
 
     /** A healthy message keeps the term open. Unless the failed message is requeued, its retry is the only copy. */
     @ParameterizedTest
-    @CsvSource({"simple, auto, true, 1", "direct, auto, true, 1", "simple, none, false, 1", "simple, auto, false, 2"})
-    void aRetryDuringAHandOverLosesNothingAndWarnsOfADuplicate(
-            String kind, String mode, boolean autoDelete, int times, CapturedOutput output) {
-        if (autoDelete) {
+    @CsvSource({
+        "simple, auto, durable",
+        "direct, auto, durable",
+        "simple, manual, durable",
+        "simple, auto, auto-delete",
+        "direct, auto, auto-delete",
+        "simple, auto, undeclared auto-delete",
+        "simple, none, auto-delete"
+    })
+    void aMessageThatFailsInAHandOverIsHandledOnceDespiteRetries(String kind, String mode, String queue) {
+        if (queue.endsWith("auto-delete")) {
             RABBIT.deleteWithConsumers(destination());
         }
+        RABBIT.publish(destination(), "only declares the queue", 0);
         String prefix = "spring.rabbitmq.listener." + kind;
         String[] properties = {
             "spring.rabbitmq.listener.type=" + kind,
             prefix + ".acknowledge-mode=" + mode,
+            "acknowledges-first=" + mode.equals("manual"),
+            "undeclared=" + queue.startsWith("undeclared"),
             prefix + ".prefetch=1",
             prefix + ".retry.enabled=true",
             prefix + ".retry.initial-interval=50ms"
         };
         AtomicBoolean failed = new AtomicBoolean();
         CompletableFuture<Boolean> handOver = new CompletableFuture<>();
-        CompletableFuture<Boolean> retriesEnded = new CompletableFuture<>();
         ListeningReplica leader = start(
                 (lease, text) -> {
                     if (text.equals("healthy")) {
-                        await().until(retriesEnded::isDone);
+                        await().until(() -> RABBIT.hasEnded(destination(), "failing"));
                     } else if (failed.compareAndSet(false, true)) {
                         await().until(handOver::isDone);
                         throw new IllegalStateException("fails once");
-                    } else {
-                        retriesEnded.complete(true);
                     }
                 },
                 properties);
@@ -251,12 +258,7 @@ class RabbitTest extends ListenerContract {
 
         assertThat(List.of(leader, next))
                 .flatMap(replica -> replica.received().done())
-                .containsOnlyOnce("healthy", "later")
-                .filteredOn("failing"::equals)
-                .hasSize(times);
-        if (times > 1) {
-            assertThat(output).contains("The next leader may commit it too");
-        }
+                .containsExactlyInAnyOrder("failing", "healthy", "later");
     }
 
     /** A healthy message keeps the term open beyond the failed message's back-off. */

@@ -1,0 +1,31 @@
+package io.leasehold.spring.kafka;
+
+import io.leasehold.spring.internal.setup.SetupProblems;
+import io.leasehold.store.LeaseConfigurationException;
+import java.lang.reflect.Method;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.jspecify.annotations.Nullable;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Keeps a stopping consumer from committing records that weren't handled. */
+final class KafkaCommits {
+    private KafkaCommits() {}
+
+    /** Leaves the commits to the container. With auto-commit, a consumer that closes commits all records of its last poll. */
+    static void turnOffAutoCommit(ContainerProperties container) {
+        Properties shared = container.getKafkaConsumerProperties();
+        if (!"false".equals(shared.getProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG))) {
+            // Copied, because the other containers of a factory have the same object.
+            Properties own = new Properties();
+            shared.stringPropertyNames().forEach(name -> own.setProperty(name, shared.getProperty(name)));
+            own.putAll(shared);
+            own.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+            container.setKafkaConsumerProperties(own);
+        }
+    }
+}
