@@ -1,6 +1,7 @@
 package io.leasehold.spring.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.ArgumentMatchers.anyLong;
@@ -15,16 +16,16 @@ import static org.mockito.Mockito.when;
 import io.leasehold.LeaderLease;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.Renewals;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.connection.stream.MapRecord;
 import org.springframework.data.redis.connection.stream.StreamOffset;
 import org.springframework.data.redis.stream.StreamListener;
@@ -83,16 +84,13 @@ class RedisStreamContainerTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aContainerWithoutTheWrapperGetsAWarning(CapturedOutput output) {
-        Streams streams = new Streams(reading);
-        try (Replica replica = Replica.start(
-                store,
-                context -> context.registerBean("orders", StreamMessageListenerContainer.class, () -> streams))) {
-            await().until(() -> replica.listeners().running().contains("orders"));
+    void aContainerWithoutTheWrapperIsRefusedIfItFollowsALease() {
+        Consumer<GenericApplicationContext> plain = context ->
+                context.registerBean("orders", StreamMessageListenerContainer.class, () -> new Streams(reading));
 
-            assertThat(output).containsOnlyOnce("Wrap it with GuardedStreamMessageListenerContainer");
-        }
+        assertThatThrownBy(() -> Replica.start(store, plain).close())
+                .hasStackTraceContaining("GuardedStreamMessageListenerContainer.of(container)");
+        Replica.start(store, plain, new FakeContainer("other")).close();
     }
 
     @Test
