@@ -16,7 +16,7 @@ import org.springframework.util.ReflectionUtils;
 final class KafkaCommits {
     private KafkaCommits() {}
 
-    /** Leaves the commits to the container. With auto-commit, a consumer that closes commits all records of its last poll. */
+    /** Leaves the commits to the container. Auto-commit follows the polls, and not the handled records. */
     static void turnOffAutoCommit(ContainerProperties container) {
         Properties shared = container.getKafkaConsumerProperties();
         if (!"false".equals(shared.getProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG))) {

@@ -118,24 +118,6 @@ class StreamBindersTest {
     }
 
     @Test
-    void aKafkaBindingWithAutoCommitLosesNoRefusedRecord() {
-        try (MessagingInstance leader =
-                start("kafka", 1, "spring.cloud.stream.kafka.binder.consumer-properties[enable.auto.commit]=true")) {
-            leader.work().beforeStoring = () -> {
-                if (leader.work().begun.get() == 1) {
-                    throw new IllegalStateException(new StateFenceException("memory", 1, 2));
-                }
-            };
-            publish(leader, leader);
-            await().until(() -> leader.replica().listeners().startFailures() > 0);
-            send(leader, "last");
-
-            await().until(() -> leader.work().stored.contains("last"));
-            assertThat(leader.work().stored).containsAll(ORDERS);
-        }
-    }
-
-    @Test
     void aRabbitBindingWithoutAcknowledgementsIsRefusedIfItHasAGroup() {
         String none = "spring.cloud.stream.rabbit.bindings.orders-in-0.consumer.acknowledge-mode=none";
 

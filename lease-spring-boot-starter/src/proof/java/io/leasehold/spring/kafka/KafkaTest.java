@@ -51,7 +51,7 @@ class KafkaTest extends ListenerContract {
     }
 
     @Test
-    void aHandOverLosesNoPolledRecordDespiteAutoCommit() {
+    void aHandOverHandlesEachRecordOnceDespiteAutoCommit() {
         String autoCommit = "spring.kafka.consumer.enable-auto-commit=true";
         List<String> backlog = List.of("a", "b", "c", "d", "e");
         backlog.forEach(this::publish);
