@@ -23,6 +23,9 @@ import java.lang.annotation.Target;
  *       standby. A leader that steps down begins no scheduled run, and admits other calls only while its work is
  *       running. A call is never skipped if it comes from a leader's message handler, another annotated method, or an
  *       event or action of a partition. Without the lease, such a call throws {@link io.leasehold.NotHolderException}.
+ *       So does the call of a {@code void} method from an HTTP request, or for a message that no other instance gets,
+ *       unless the method is a job or an event listener. The application fails to start if a source of such messages
+ *       runs on every instance and is known to make that call.
  *   <li>On a class: it applies to the methods that receive messages, to the {@code @Scheduled} methods, and to a
  *       listener annotation on the class. Other methods are not affected.
  * </ul>

@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.spring.internal.listener.Delivery;
 import java.util.List;
 import java.util.Map;
 import org.springframework.messaging.MessageChannel;
@@ -16,6 +17,23 @@ interface Bindings {
     /** The names of the bindings that call a function bean. */
     default List<String> ofFunction(String bean) {
         return List.of();
+    }
+
+    /** The function beans that a binding is known to call. */
+    default List<Object> functionsOf(String binding) {
+        return List.of();
+    }
+
+    default Delivery deliveryOf(String binding) {
+        return Delivery.UNKNOWN;
+    }
+
+    default boolean startsByItself(String binding) {
+        return false;
+    }
+
+    default boolean acknowledgesManually(String binding) {
+        return false;
     }
 
     /** Whether a binding's function is called once, with a stream of messages. */

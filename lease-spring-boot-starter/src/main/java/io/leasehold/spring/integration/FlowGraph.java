@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,6 +29,7 @@ final class FlowGraph {
     private final ApplicationContext context;
     private final Map<MessageChannel, Set<MessageChannel>> next = new HashMap<>();
     private final Map<String, MessageChannel> sources = new LinkedHashMap<>();
+    private final List<IntegrationConsumer> consumers = new ArrayList<>();
 
     FlowGraph(ApplicationContext context, Bindings bindings) {
         this.context = context;
@@ -58,6 +60,17 @@ final class FlowGraph {
                 .toList();
     }
 
+    /** The first channel of each inbound endpoint and binding, by its name. */
+    Map<String, MessageChannel> sources() {
+        return sources;
+    }
+
+    List<IntegrationConsumer> consumersOf(Set<MessageChannel> channels) {
+        return consumers.stream()
+                .filter(consumer -> channels.contains(consumer.getInputChannel()))
+                .toList();
+    }
+
     /** The channel, and all channels that its messages can reach. */
     Set<MessageChannel> downstreamOf(MessageChannel first) {
         Set<MessageChannel> reached = new LinkedHashSet<>();
@@ -76,6 +89,7 @@ final class FlowGraph {
         if (channel != null) {
             sources.put(name, channel);
         } else if (endpoint instanceof IntegrationConsumer consumer) {
+            consumers.add(consumer);
             addHandler(consumer.getInputChannel(), consumer.getHandler());
             link(consumer.getInputChannel(), consumer.getOutputChannel());
         }

@@ -1,11 +1,10 @@
 package io.leasehold.spring.integration;
 
-import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.listener.HandlerSources.Handler;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,9 +12,6 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.integration.channel.ExecutorChannel;
-import org.springframework.integration.channel.PartitionedChannel;
-import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.channel.ReactiveStreamsSubscribableChannel;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.EventDrivenConsumer;
@@ -40,20 +36,18 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
     }
 
     private void check(HandlerTracer tracer) {
-        List<EndpointGroup> followed = context.getBeanProvider(ListenerSource.class).stream()
-                .flatMap(ListenerSource::containers)
-                .filter(EndpointGroup.class::isInstance)
-                .map(EndpointGroup.class::cast)
-                .filter(EndpointGroup::isFollowed)
-                .toList();
-        Set<String> following = new HashSet<>();
-        for (EndpointGroup group : followed) {
-            following.add(group.name());
-            group.endpoints().forEach(endpoint -> following.add(endpoint.getBeanName()));
-        }
+        FlowSources sources = context.getBean(FlowSources.class);
+        List<EndpointGroup> followed = sources.followedGroups();
+        Set<String> following = sources.following();
         followed.forEach(group -> checkGroup(group, tracer.graph(), following));
         followed.forEach(group -> checkPollers(group, followed));
-        tracer.skippable().forEach(method -> checkCallers(method, tracer, following));
+        if (!tracer.skippable().isEmpty()) {
+            Set<String> unknown = sources.all(tracer.graph()).stream()
+                    .filter(source -> !source.follows() && FlowSources.isUnknownAdapter(source))
+                    .map(FlowSources.Source::name)
+                    .collect(Collectors.toSet());
+            tracer.skippable().forEach(method -> checkCallers(method, tracer, unknown));
+        }
     }
 
     private static void checkGroup(EndpointGroup group, FlowGraph graph, Set<String> following) {
@@ -97,17 +91,15 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
     }
 
     private static boolean changesThread(MessageChannel channel) {
-        return channel instanceof QueueChannel
-                || channel instanceof ExecutorChannel
-                || channel instanceof PartitionedChannel
+        return MemoryChannelCheck.holdsMessagesInMemory(channel)
                 || channel instanceof ReactiveStreamsSubscribableChannel;
     }
 
     /**
-     * Warns if the method's bean is used by a flow that runs on every instance. A call in a lambda or through
-     * {@code handle(bean, "method")} can't be traced, so this check uses the dependencies between the beans.
+     * Warns if the method's bean is used by the flow of an unknown adapter on every instance. Such an adapter may give each
+     * instance its own copy, so it isn't refused.
      */
-    private void checkCallers(Handler method, HandlerTracer tracer, Set<String> following) {
+    private void checkCallers(Handler method, HandlerTracer tracer, Set<String> unknown) {
         if (AnnotatedElementUtils.hasAnnotation(method.method(), Scheduled.class)) {
             return;
         }
@@ -115,7 +107,7 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
                         Stream.of(method.beanName()),
                         Stream.of(context.getBeanFactory().getDependentBeans(method.beanName())))
                 .flatMap(caller -> tracer.sourcesOfBean(caller).stream())
-                .filter(source -> !following.contains(source))
+                .filter(unknown::contains)
                 .distinct()
                 .toList();
         if (!sources.isEmpty()) {

@@ -23,7 +23,7 @@ import org.springframework.messaging.MessageChannel;
 /** An inbound adapter or gateway. A subclass knows how to return a message to its broker. */
 class InboundEndpoint {
     static final String INTEGRATION = "org.springframework.integration.";
-    private static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
+    static final String PUB_SUB = "com.google.cloud.spring.pubsub.integration.inbound.";
 
     /** The binder that has created an endpoint, and what the endpoint reads. */
     record Origin(
@@ -86,7 +86,7 @@ class InboundEndpoint {
         return target == null ? bean : withoutProxies(target);
     }
 
-    private static boolean hasClass(Object bean, String prefix) {
+    static boolean hasClass(Object bean, String prefix) {
         return classNames(bean).anyMatch(name -> name.startsWith(prefix));
     }
 

@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
+import io.leasehold.spring.internal.leaderonly.CallerCheck;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -30,6 +31,18 @@ final class LeaseIntegrationAutoConfiguration {
     @ConditionalOnMissingBean
     HandlerTracer leaseHandlerTracer(ApplicationContext context) {
         return new HandlerTracer(context);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    FlowSources leaseFlowSources(ApplicationContext context, HandlerTracer tracer) {
+        return new FlowSources(context, tracer);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    MemoryChannelCheck leaseMemoryChannelCheck(HandlerTracer tracer, FlowSources sources, CallerCheck calls) {
+        return new MemoryChannelCheck(tracer, sources, calls);
     }
 
     @Bean

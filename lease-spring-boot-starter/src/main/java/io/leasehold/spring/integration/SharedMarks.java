@@ -33,7 +33,8 @@ final class SharedMarks {
         return field(filter, "store") instanceof MetadataStore store && !isFrom(store, "metadata");
     }
 
-    private static @Nullable Object field(@Nullable Object bean, String path) {
+    /** The value of a private field; null if there is none. */
+    static @Nullable Object field(@Nullable Object bean, String path) {
         DirectFieldAccessor fields = bean == null ? null : new DirectFieldAccessor(bean);
         return fields != null && fields.isReadableProperty(path) ? fields.getPropertyValue(path) : null;
     }

@@ -1,12 +1,14 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.ListenerNames;
 import io.leasehold.spring.internal.listener.NamedListeners;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -14,6 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.BindResult;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.cloud.function.context.FunctionCatalog;
 import org.springframework.cloud.function.context.catalog.SimpleFunctionRegistry.FunctionInvocationWrapper;
 import org.springframework.cloud.function.context.config.RoutingFunction;
@@ -28,6 +33,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.messaging.MessageChannel;
+import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Provides a container for each input binding that Spring Cloud Stream declares at startup. */
@@ -104,6 +110,52 @@ final class StreamBindings implements ListenerSource, Bindings, SmartLifecycle, 
                 .filter(input -> functions.stream().anyMatch(input::calls))
                 .map(Input::name)
                 .toList();
+    }
+
+    @Override
+    public List<Object> functionsOf(String binding) {
+        return inputs.obtain().stream()
+                .filter(input -> input.name().equals(binding))
+                .flatMap(input -> Stream.of(input.function().split("[|,]", -1)))
+                .flatMap(function -> Stream.ofNullable(context.getBeanFactory().getSingleton(function.trim())))
+                .toList();
+    }
+
+    /** A binding without a group or a subscription gets an anonymous one. */
+    @Override
+    public Delivery deliveryOf(String binding) {
+        String group = context.getBean(BindingServiceProperties.class).getGroup(binding);
+        return Delivery.of(
+                consumerProperty("gcp.pubsub", binding, "subscription-name").orElse(group), context.getEnvironment());
+    }
+
+    @Override
+    public boolean startsByItself(String binding) {
+        return context.getBean(BindingServiceProperties.class)
+                .getConsumerProperties(binding)
+                .isAutoStartup();
+    }
+
+    @Override
+    public boolean acknowledgesManually(String binding) {
+        return Stream.of(
+                        consumerProperty("rabbit", binding, "acknowledge-mode"),
+                        consumerProperty("kafka", binding, "ack-mode"),
+                        consumerProperty("gcp.pubsub", binding, "ack-mode"))
+                .flatMap(Optional::stream)
+                .anyMatch(mode -> StringUtils.startsWithIgnoreCase(mode, "manual"));
+    }
+
+    /** Reads the environment, because a binder's own beans are in a context that doesn't exist yet. */
+    private Optional<String> consumerProperty(String binder, String binding, String key) {
+        Binder properties = Binder.get(context.getEnvironment());
+        return Stream.of("bindings." + binding, "default")
+                .map(scope -> String.join(".", "spring.cloud.stream", binder, scope, "consumer", key))
+                .map(name -> ConfigurationPropertyName.adapt(name, '.').toString())
+                .map(name -> properties.bind(name, String.class))
+                .filter(BindResult::isBound)
+                .map(BindResult::get)
+                .findFirst();
     }
 
     @Override

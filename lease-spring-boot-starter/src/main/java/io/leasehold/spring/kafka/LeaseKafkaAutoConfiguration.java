@@ -17,6 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
@@ -50,6 +51,12 @@ final class LeaseKafkaAutoConfiguration {
                 KafkaCommits.turnOffAutoCommit(container.getContainerProperties());
             }
         };
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    KafkaReceivers leaseKafkaReceivers(ApplicationContext context) {
+        return new KafkaReceivers(context);
     }
 
     @Bean

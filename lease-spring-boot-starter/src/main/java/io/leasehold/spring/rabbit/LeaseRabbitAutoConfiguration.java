@@ -67,6 +67,12 @@ final class LeaseRabbitAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
+    RabbitReceivers leaseRabbitReceivers(ApplicationContext context) {
+        return new RabbitReceivers(context);
+    }
+
+    @Bean
     @Lazy
     @ConditionalOnMissingBean(name = "leaseRabbitListeners")
     ListenerSource leaseRabbitListeners(

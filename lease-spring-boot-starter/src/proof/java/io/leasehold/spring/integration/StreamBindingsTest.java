@@ -11,6 +11,7 @@ import static org.mockito.Mockito.when;
 import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.PubSubServer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,6 +27,7 @@ import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
 import org.springframework.cloud.stream.binder.BinderCustomizer;
 import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.util.Assert;
 import org.springframework.util.StringUtils;
 import reactor.core.publisher.Flux;
@@ -113,6 +115,37 @@ class StreamBindingsTest {
                 "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.subscription-name=orders")) {
             await().until(() -> server.openStreams() == 1);
             assertThat(output).contains("Its function is reactive", "Set spring.cloud.stream.bindings.flux-in-0.group");
+        }
+    }
+
+    @Test
+    void aBindingOnEveryInstanceThatCallsALeaderOnlyMethodIsRefusedIfItIsShared() {
+        List<Class<?>> beans = List.of(Calling.class, MessagingBeans.StreamFunction.class);
+        String function = "spring.cloud.function.definition=calling";
+        String consumer = "spring.cloud.stream.gcp.pubsub.bindings.calling-in-0.consumer.";
+        String existing = consumer + "auto-create-resources=false";
+
+        assertThatThrownBy(() -> MessagingInstance.onPubSub(
+                        server.address(),
+                        MemoryStores.lease(),
+                        beans,
+                        function,
+                        existing,
+                        "spring.cloud.stream.bindings.calling-in-0.group=shop"))
+                .hasStackTraceContaining("The source 'calling-in-0' runs on every instance");
+        try (MessagingInstance anonymous = MessagingInstance.onPubSub(
+                server.address(), MemoryStores.lease(), beans, function, existing, consumer + "ack-mode=manual")) {
+            Bindings bindings = anonymous.replica().context().getBean(Bindings.class);
+            assertThat(bindings.acknowledgesManually("calling-in-0")).isTrue();
+            assertThat(bindings.acknowledgesManually("orders-in-0")).isFalse();
+        }
+    }
+
+    @Import(LeaderOnlyService.class)
+    static class Calling {
+        @Bean
+        Consumer<String> calling(LeaderOnlyService service) {
+            return service::store;
         }
     }
 

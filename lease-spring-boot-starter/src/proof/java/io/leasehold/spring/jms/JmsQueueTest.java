@@ -32,6 +32,11 @@ class JmsQueueTest extends ListenerContract {
     }
 
     @Test
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
+        aCallOnAStandbyReturnsTheMessage();
+    }
+
+    @Test
     void aRefusedMessageComesAgainWhereTheClientAcknowledges(CapturedOutput output) {
         aRefusedMessageComesAgain(
                 output,

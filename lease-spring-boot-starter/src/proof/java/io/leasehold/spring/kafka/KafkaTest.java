@@ -72,6 +72,11 @@ class KafkaTest extends ListenerContract {
     }
 
     @Test
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
+        aCallOnAStandbyReturnsTheMessage();
+    }
+
+    @Test
     void aRefusedRecordIsNeitherSkippedNorSentElsewhere() {
         List<Object> recovered = new CopyOnWriteArrayList<>();
         CommonErrorHandler givesUpAtOnce =

@@ -10,6 +10,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.support.LateWork;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
 import io.leasehold.spring.support.Renewals;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,9 +32,12 @@ import org.springframework.amqp.core.BatchMessageListener;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
 import org.springframework.amqp.listener.FatalListenerExecutionException;
+import org.springframework.amqp.rabbit.annotation.Exchange;
+import org.springframework.amqp.rabbit.annotation.QueueBinding;
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageListener;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
@@ -49,6 +54,49 @@ class RabbitTest extends ListenerContract {
 
     RabbitTest() {
         super(RABBIT);
+    }
+
+    @Test
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
+        aCallOnAStandbyReturnsTheMessage("spring.rabbitmq.listener.simple.default-requeue-rejected=false");
+    }
+
+    /** An exception would requeue each message for as long as the instance stands by. */
+    @Test
+    void aStandbySkipsItsOwnCopyOfAMessage() {
+        holdElsewhere();
+        ListeningReplica standby = startWith(
+                context -> {
+                    context.registerBean(LeaderOnlyService.class);
+                    context.registerBean(Fanout.class);
+                },
+                "lease.listeners=");
+
+        for (int i = 0; i < 5; i++) {
+            standby.context().getBean(RabbitTemplate.class).convertAndSend("news", "", "item " + i);
+        }
+
+        await().until(() -> standby.listeners().skippedCalls() == 5);
+        assertThat(standby.context().getBean(Fanout.class).deliveries).hasValue(5);
+    }
+
+    static class Fanout {
+        private final AtomicInteger deliveries = new AtomicInteger();
+        private final LeaderOnlyService service;
+
+        Fanout(LeaderOnlyService service) {
+            this.service = service;
+        }
+
+        @RabbitListener(
+                bindings =
+                        @QueueBinding(
+                                value = @org.springframework.amqp.rabbit.annotation.Queue,
+                                exchange = @Exchange(name = "news", type = "fanout")))
+        void receive(String item) {
+            deliveries.incrementAndGet();
+            service.call(() -> {});
+        }
     }
 
     @ParameterizedTest

@@ -20,6 +20,11 @@ class SqsTest extends ListenerContract {
     }
 
     @Test
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
+        aCallOnAStandbyReturnsTheMessage();
+    }
+
+    @Test
     void handOversRepeatNoMessageAndDeadLetterNone() {
         SQS.deliverOnlyOnce(destination());
 

@@ -223,14 +223,14 @@ class IntegrationSourcesTest {
     }
 
     @Test
-    void aCallThatCannotBeTracedIsReported(CapturedOutput output) {
+    void aCallFromAnUnknownAdapterIsReported(CapturedOutput output) {
         runner().withBean(OrderService.class)
                 .withBean(CallingFlow.class)
                 .run(context -> assertThat(output).contains("If messages of [feed] reach the @LeaderOnly method"));
     }
 
     @Test
-    void aCallThatCannotBeTracedIsNotReportedIfTheSourceFollows(CapturedOutput output) {
+    void aCallFromAnUnknownAdapterIsNotReportedIfTheSourceFollows(CapturedOutput output) {
         runner().withBean(OrderService.class)
                 .withBean(CallingFlow.class)
                 .withPropertyValues("lease.listeners=feed")

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.Lifecycle;
@@ -42,7 +43,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 @Tag("slow")
 @ExtendWith(OutputCaptureExtension.class)
 class OwnClientTest {
-    private static final String AT_STARTUP = "Listener orders follows the lease. If it calls";
     private static final String WHILE_RUNNING = "was skipped while the listeners [orders] were still running";
     private static final String MAY_BE_EXPECTED = "is expected if every instance makes the call";
 
@@ -55,6 +55,9 @@ class OwnClientTest {
         public void call(Runnable work) {
             work.run();
         }
+
+        @LeaderOnly
+        public void refresh() {}
     }
 
     static class Job {
@@ -64,11 +67,64 @@ class OwnClientTest {
     }
 
     static class ClientOfService extends Poller {
-        ClientOfService(Service unused) {}
+        private final Service service;
+
+        ClientOfService(Service service) {
+            this.service = service;
+        }
+
+        public void onMessage(Runnable order) {
+            service.call(order);
+        }
+    }
+
+    static class ClientWithReference extends Poller {
+        final List<Consumer<Runnable>> callbacks = new CopyOnWriteArrayList<>();
+        private final Service service;
+
+        ClientWithReference(Service service) {
+            this.service = service;
+        }
+
+        @Override
+        public void start() {
+            callbacks.add(service::call);
+        }
+    }
+
+    /** Its timer and its stop acknowledge nothing. */
+    static class Timer extends Poller {
+        private final Service service;
+
+        Timer(Service service) {
+            this.service = service;
+        }
+
+        public void onTick() {
+            service.refresh();
+        }
+
+        @Override
+        public void stop() {
+            flush();
+            super.stop();
+        }
+
+        private void flush() {
+            service.call(() -> {});
+        }
     }
 
     static class ClientOfJob extends Poller {
-        ClientOfJob(Job unused) {}
+        private final Job job;
+
+        ClientOfJob(Job job) {
+            this.job = job;
+        }
+
+        public void onMessage() {
+            job.run();
+        }
     }
 
     static class StreamOfService implements LeaderStream {
@@ -231,17 +287,18 @@ class OwnClientTest {
         }
     }
 
-    @Test
-    void aClientOfASkippableMethodIsReportedAtStartup(CapturedOutput log) {
-        lead(context -> context.registerBean("orders", ClientOfService.class)).close();
-
-        assertThat(log)
-                .containsOnlyOnce(AT_STARTUP)
-                .contains("[OwnClientTest.Service.call]", "LeaderStream", "enter() and leave()");
+    @ParameterizedTest
+    @ValueSource(classes = {ClientOfService.class, ClientWithReference.class})
+    void aClientThatPassesItsMessagesToASkippableMethodIsRefused(Class<?> type) {
+        assertThatThrownBy(() -> lead(context -> context.registerBean("orders", type)))
+                .hasStackTraceContaining("The client 'orders' follows the lease without enter()")
+                .hasStackTraceContaining("OwnClientTest.Service.call")
+                .hasStackTraceContaining("enter() and leave()");
     }
 
     @Test
-    void otherClientsAndTheSafeFormsAreNotReported(CapturedOutput log) {
+    void otherClientsAndTheSafeFormsStart(CapturedOutput log) {
+        lead(context -> context.registerBean("orders", Timer.class)).close();
         lead(context -> context.registerBean("orders", Poller.class)).close();
         lead(context -> {
                     context.registerBean(Job.class);
@@ -258,7 +315,7 @@ class OwnClientTest {
                 })
                 .close();
 
-        assertThat(log).contains("starting the listener containers [orders]").doesNotContain(AT_STARTUP);
+        assertThat(log).contains("starting the listener containers [orders]");
     }
 
     @Test

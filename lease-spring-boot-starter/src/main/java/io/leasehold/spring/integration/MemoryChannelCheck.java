@@ -1,0 +1,139 @@
+package io.leasehold.spring.integration;
+
+import static io.leasehold.spring.integration.SharedMarks.field;
+
+import io.leasehold.spring.integration.FlowSources.Source;
+import io.leasehold.spring.internal.leaderonly.CallerCheck;
+import io.leasehold.spring.internal.leaderonly.HandlerMethods;
+import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
+import io.leasehold.spring.internal.listener.Delivery;
+import io.leasehold.spring.internal.setup.SetupCheck;
+import io.leasehold.spring.internal.setup.SetupProblems;
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.springframework.core.NativeDetector;
+import org.springframework.integration.channel.AbstractExecutorChannel;
+import org.springframework.integration.channel.PublishSubscribeChannel;
+import org.springframework.integration.channel.QueueChannel;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.IntegrationConsumer;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.gateway.MessagingGatewaySupport;
+import org.springframework.integration.store.MessageGroupQueue;
+import org.springframework.integration.store.SimpleMessageStore;
+import org.springframework.messaging.MessageChannel;
+
+/**
+ * Refuses a channel in memory between a leader's source and its {@code @LeaderOnly} handler. The source acknowledges a message once
+ * the channel has it, and the handler can't run after the term.
+ */
+final class MemoryChannelCheck implements SetupCheck {
+    private final HandlerTracer tracer;
+    private final FlowSources sources;
+    private final CallerCheck calls;
+
+    MemoryChannelCheck(HandlerTracer tracer, FlowSources sources, CallerCheck calls) {
+        this.tracer = tracer;
+        this.sources = sources;
+        this.calls = calls;
+    }
+
+    static boolean holdsMessagesInMemory(MessageChannel channel) {
+        if (channel instanceof QueueChannel) {
+            return !(field(channel, "queue") instanceof MessageGroupQueue queue)
+                    || field(queue, "messageGroupStore") instanceof SimpleMessageStore;
+        }
+        return channel instanceof AbstractExecutorChannel
+                && (!(channel instanceof PublishSubscribeChannel) || field(channel, "executor") != null);
+    }
+
+    @Override
+    public void check(SetupProblems problems) {
+        // A native image shows neither a queue's store nor a manual acknowledgement.
+        if (NativeDetector.inNativeImage() || sources.followedGroups().isEmpty()) {
+            return;
+        }
+        FlowGraph graph = tracer.graph();
+        for (Source source : sources.all(graph)) {
+            if (source.follows() && mayKeepMessages(source) && !acknowledgesLater(source)) {
+                graph.downstreamOf(source.channel()).stream()
+                        .filter(channel -> holdsMessagesInMemory(channel) && loses(source, channel, graph))
+                        .forEach(channel -> problems.add(refusal(source, channel)));
+            }
+        }
+    }
+
+    /** Kafka's assigned partitions and a durable subscription keep their position for the next leader. */
+    private static boolean mayKeepMessages(Source source) {
+        AbstractEndpoint endpoint = source.endpoint();
+        Object container = endpoint == null ? null : FlowSources.containerOf(endpoint);
+        return source.delivery() != Delivery.OWN_COPY
+                || field(container, "containerProperties.topicPartitions") != null
+                || Boolean.TRUE.equals(field(container, "subscriptionDurable"));
+    }
+
+    /** A gateway waits for the reply. */
+    private boolean acknowledgesLater(Source source) {
+        AbstractEndpoint endpoint = source.endpoint();
+        if (endpoint == null) {
+            return tracer.bindings().acknowledgesManually(source.name());
+        }
+        Object owner =
+                endpoint instanceof SourcePollingChannelAdapter poller ? InboundEndpoint.sourceOf(poller) : endpoint;
+        Object container = FlowSources.containerOf(endpoint);
+        return endpoint instanceof MessagingGatewaySupport
+                || Stream.of(
+                                field(owner, "ackMode"),
+                                field(container, "acknowledgeMode"),
+                                field(container, "containerProperties.ackMode"))
+                        .anyMatch(mode ->
+                                String.valueOf(mode).toUpperCase(Locale.ROOT).startsWith("MANUAL"));
+    }
+
+    private boolean loses(Source source, MessageChannel channel, FlowGraph graph) {
+        Set<MessageChannel> behind = graph.downstreamOf(channel);
+        List<IntegrationConsumer> consumers = graph.consumersOf(behind);
+        HandlerMethods handlers = handlersOf(consumers);
+        if (calls.search().from(handlers, sources.flowsWith(consumers)).acknowledges()) {
+            return false;
+        }
+        List<IntegrationConsumer> annotated =
+                consumers.stream().filter(tracer::isLeaderOnly).toList();
+        if (!annotated.isEmpty()) {
+            // A bean or a flow has no known method, and takes the message itself.
+            List<LeaderOnlyMethod> methods = List.copyOf(handlersOf(annotated).methods());
+            return methods.isEmpty()
+                    || !CallerCheck.losing(source.delivery(), methods).isEmpty();
+        }
+        // A flow's lambdas can't be told apart, so they count only if all of them are behind the channel.
+        List<IntegrationConsumer> others = graph.consumersOf(graph.downstreamOf(source.channel())).stream()
+                .filter(consumer -> !consumers.contains(consumer)
+                        && handlersOf(List.of(consumer)).hasLambdas())
+                .toList();
+        List<String> unclear = sources.flowsWith(others);
+        List<String> flows = sources.flowsWith(consumers).stream()
+                .filter(flow -> !unclear.contains(flow))
+                .toList();
+        return !CallerCheck.losing(
+                        source.delivery(), calls.search().from(handlers, flows).found())
+                .isEmpty();
+    }
+
+    private static HandlerMethods handlersOf(Collection<IntegrationConsumer> consumers) {
+        return new HandlerMethods(
+                consumers.stream().map(IntegrationConsumer::getHandler).toList());
+    }
+
+    private static LeaseConfigurationException refusal(Source source, MessageChannel channel) {
+        return new LeaseConfigurationException(
+                "The messages of '" + source.name() + "' wait in memory, in " + channel
+                        + ", on their way to a @LeaderOnly handler. Their source has acknowledged them by then, so a"
+                        + " hand-over would lose them.",
+                "Use a DirectChannel there. To handle messages in parallel, raise the concurrency of the source. See"
+                        + " lease-spring-boot-starter/docs/spring-integration.md.");
+    }
+}

@@ -1,0 +1,120 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.internal.listener.Delivery;
+import io.leasehold.spring.internal.listener.Receiver;
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/**
+ * Tells from the stack whether the return of a call answers an HTTP request, or acknowledges a message that no other instance
+ * gets. Any other caller is left alone, because an exception would end a start, a loop or a timer. Thread-safe.
+ */
+final class Callers {
+    private static final List<String> REQUESTS = List.of(
+            "jakarta.servlet.http.HttpServlet",
+            "org.springframework.web.filter.",
+            "org.springframework.web.reactive.function.server.",
+            "org.springframework.web.reactive.result.",
+            "reactor.netty.http.server.");
+
+    /** Event listeners, lifecycle beans and init methods don't answer the request that causes them. */
+    private static final List<String> BOUNDARIES = List.of(
+            "org.springframework.context.event.",
+            "org.springframework.context.support.",
+            "org.springframework.beans.factory.");
+
+    /** A receiver, and the application's methods that it calls. */
+    record Source(Receiver receiver, HandlerMethods handlers, Receiver.Finder finder) {
+        private boolean delivers(List<StackFrame> stack) {
+            return hasAny(stack, receiver.frames());
+        }
+
+        private boolean hasHandlerOn(List<StackFrame> stack) {
+            return handlers.methods().stream()
+                    .map(LeaderOnlyMethod::method)
+                    .anyMatch(method -> stack.stream()
+                            .anyMatch(frame -> frame.getMethodName().equals(method.getName())
+                                    && frame.getClassName()
+                                            .equals(method.getDeclaringClass().getName())));
+        }
+
+        private boolean hidesHandlers() {
+            return handlers.hasLambdas() || handlers.methods().isEmpty();
+        }
+    }
+
+    private final Map<LeaderOnlyMethod, Boolean> silent = new ConcurrentHashMap<>();
+    private volatile List<Source> sources = List.of();
+
+    /** Whether a skipped call looks like a completed one. A job and an event listener are meant to be skipped. */
+    static boolean isSkippedSilently(LeaderOnlyMethod annotated) {
+        return annotated.method().getReturnType() != Optional.class
+                && !annotated.isScheduled()
+                && !AnnotatedElementUtils.hasAnnotation(annotated.method(), EventListener.class)
+                && !(ApplicationListener.class.isAssignableFrom(annotated.type())
+                        && annotated.method().getName().equals("onApplicationEvent"))
+                && !ListenerAnnotations.listensToRedisChannel(annotated.method());
+    }
+
+    void setSources(List<Source> found) {
+        sources = found;
+    }
+
+    /** Whether this thread would report a skipped call of the method as done. */
+    boolean answerFor(LeaderOnlyMethod annotated) {
+        if (!silent.computeIfAbsent(annotated, Callers::isSkippedSilently)) {
+            return false;
+        }
+        List<StackFrame> stack = stack();
+        List<Source> delivering = delivering(annotated, stack);
+        return delivering.isEmpty()
+                ? hasAny(stack, REQUESTS)
+                : delivering.stream().allMatch(source -> source.receiver.delivery() == Delivery.SHARED);
+    }
+
+    /** Lets the broker that has called this thread redeliver its message. */
+    <E extends RuntimeException> E forRedelivery(E refusal) {
+        List<StackFrame> stack = stack();
+        sources.stream()
+                .filter(source -> source.delivers(stack))
+                .map(Source::finder)
+                .distinct()
+                .forEach(finder -> finder.markForRedelivery(refusal));
+        return refusal;
+    }
+
+    /** The sources that may have made the call. A lambda on the stack doesn't show whose listener it is. */
+    private List<Source> delivering(LeaderOnlyMethod annotated, List<StackFrame> stack) {
+        List<Source> possible =
+                sources.stream().filter(source -> source.delivers(stack)).toList();
+        List<Source> certain =
+                possible.stream().filter(source -> source.hasHandlerOn(stack)).toList();
+        return !certain.isEmpty()
+                ? certain
+                : possible.stream()
+                        .filter(source -> source.hidesHandlers()
+                                || source.handlers.methods().contains(annotated))
+                        .toList();
+    }
+
+    private static List<StackFrame> stack() {
+        return StackWalker.getInstance()
+                .walk((Stream<StackFrame> frames) ->
+                        frames.takeWhile(frame -> !isIn(frame, BOUNDARIES)).toList());
+    }
+
+    private static boolean hasAny(List<StackFrame> stack, List<String> prefixes) {
+        return stack.stream().anyMatch(frame -> isIn(frame, prefixes));
+    }
+
+    private static boolean isIn(StackFrame frame, List<String> prefixes) {
+        return prefixes.stream().anyMatch(frame.getClassName()::startsWith);
+    }
+}

@@ -1,0 +1,150 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import io.leasehold.spring.internal.setup.MethodCalls;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The application's methods behind a framework's listeners or message handlers. The adapters have no getters for them, so this
+ * class reads their fields, and finds nothing behind an adapter that it doesn't know. Not thread-safe.
+ */
+public final class HandlerMethods {
+    private static final List<String> FRAMEWORKS = List.of("org.springframework.", "io.awspring.");
+    private static final List<String> BEAN_FIELDS = List.of("bean", "targetObject");
+    private static final List<String> DELEGATE_FIELDS = List.of(
+            "blockingMessageListener",
+            "compositeInvocableHandler",
+            "defaultHandler",
+            "delegate",
+            "delegatingHandler",
+            "handlerAdapter",
+            "handlerMessageMethods",
+            "handlerMethod",
+            "handlerMethods",
+            "handlers",
+            "invokerHandlerMethod",
+            "messageProcessor",
+            "processor",
+            "selector",
+            "target",
+            "transformer");
+    private static final Set<String> CALLBACKS = Set.of(
+            "accept", "apply", "handle", "handleMessage", "onMessage", "onMessageBatch", "received", "transform");
+
+    private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<LeaderOnlyMethod> methods = new LinkedHashSet<>();
+    private final List<Object> lambdas = new ArrayList<>();
+
+    public HandlerMethods(Collection<?> handlers) {
+        visit(handlers, null);
+    }
+
+    /** The methods that are called directly. */
+    public Set<LeaderOnlyMethod> methods() {
+        return methods;
+    }
+
+    /** Whether there is a lambda or a method reference that can reach a bean. It doesn't tell which method it calls. */
+    public boolean hasLambdas() {
+        return !lambdas.isEmpty();
+    }
+
+    /** Adds the functions that the {@code @Bean} methods of the lambdas, or of the named beans, have created. */
+    List<MethodCalls.Call> functions(ConfigurableListableBeanFactory beans, List<String> names) {
+        if (lambdas.isEmpty()) {
+            return List.of();
+        }
+        Stream<String> own = Stream.of(beans.getSingletonNames())
+                .filter(name -> lambdas.stream().anyMatch(lambda -> lambda.equals(beans.getSingleton(name))));
+        return Stream.concat(own, names.stream())
+                .flatMap(name -> factoryOf(beans, name))
+                .flatMap(HandlerMethods::functionsIn)
+                .toList();
+    }
+
+    static Stream<Method> factoryOf(ConfigurableListableBeanFactory beans, String name) {
+        return beans.containsBeanDefinition(name)
+                        && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+                ? Stream.ofNullable(definition.getResolvedFactoryMethod())
+                : Stream.empty();
+    }
+
+    static Stream<MethodCalls.Call> functionsIn(Method method) {
+        return MethodCalls.in(method).stream().filter(call -> call.use() == MethodCalls.Use.FUNCTION);
+    }
+
+    /** @param bean the object whose methods the adapters on the way call */
+    private void visit(@Nullable Object found, @Nullable Object bean) {
+        if (found == null || !visited.add(found)) {
+            return;
+        }
+        Object target = AopProxyUtils.getSingletonTarget(found);
+        if (target != null) {
+            visit(target, bean);
+        } else if (found instanceof Collection<?> several) {
+            several.forEach(each -> visit(each, bean));
+        } else if (found instanceof Map<?, ?> several) {
+            visit(several.values(), bean);
+        } else if (FRAMEWORKS.stream().anyMatch(found.getClass().getName()::startsWith)) {
+            visitAdapter(found, bean);
+        } else {
+            addListener(found, CALLBACKS);
+        }
+    }
+
+    private void visitAdapter(Object adapter, @Nullable Object outerBean) {
+        Object bean = BEAN_FIELDS.stream()
+                .flatMap(name -> Stream.ofNullable(field(adapter, name)))
+                .findFirst()
+                .orElse(outerBean);
+        Object delegate = field(adapter, "delegate");
+        if (bean != null && isLambda(bean)) {
+            addListener(bean, CALLBACKS);
+        } else if (bean != null && field(adapter, "method") instanceof Method method) {
+            add(bean, method);
+        } else if (delegate != null && field(adapter, "defaultListenerMethod") instanceof String name) {
+            addListener(delegate, Set.of(name, "onMessage"));
+        } else {
+            DELEGATE_FIELDS.forEach(name -> visit(field(adapter, name), bean));
+        }
+    }
+
+    private void addListener(Object listener, Set<String> names) {
+        if (!isLambda(listener)) {
+            Stream.of(AopUtils.getTargetClass(listener).getMethods())
+                    .filter(method -> names.contains(method.getName()) && !method.isBridge())
+                    .forEach(method -> add(listener, method));
+        } else if (listener.getClass().getDeclaredFields().length > 0) {
+            lambdas.add(listener);
+        }
+    }
+
+    private static boolean isLambda(Object object) {
+        return object.getClass().isSynthetic();
+    }
+
+    private void add(Object bean, Method method) {
+        Class<?> type = AopUtils.getTargetClass(bean);
+        methods.add(new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type)));
+    }
+
+    private static @Nullable Object field(Object adapter, String name) {
+        Field field = ReflectionUtils.findField(adapter.getClass(), name);
+        return field != null && field.trySetAccessible() ? ReflectionUtils.getField(field, adapter) : null;
+    }
+}

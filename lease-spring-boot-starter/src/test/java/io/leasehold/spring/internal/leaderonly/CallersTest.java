@@ -1,0 +1,263 @@
+package io.leasehold.spring.internal.leaderonly;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.LeaderOnlyService;
+import io.leasehold.spring.support.ManualScheduler;
+import io.leasehold.spring.support.Replica;
+import io.leasehold.store.LeaseStore;
+import jakarta.annotation.PostConstruct;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
+import org.springframework.boot.CommandLineRunner;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.task.SyncTaskExecutor;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncConfigurer;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
+import org.springframework.test.web.servlet.setup.MockMvcBuilders;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+
+/** A call that can't run is skipped only if its return answers nobody. The application starts as a standby. */
+@NullMarked
+@Tag("slow")
+class CallersTest {
+    private final LeaseStore store = MemoryStores.lease();
+    private final AtomicInteger runs = new AtomicInteger();
+
+    @AutoClose
+    private final LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null);
+
+    @BeforeEach
+    void holdElsewhere() {
+        other.start();
+        await().until(other::isHeld);
+    }
+
+    private Replica start(Class<?>... beans) {
+        return Replica.start(store, context -> {
+            context.registerBean(LeaderOnlyService.class);
+            List.of(beans).forEach(context::registerBean);
+        });
+    }
+
+    private static int post(Runnable handler) throws Exception {
+        return MockMvcBuilders.standaloneSetup(new Controller(handler))
+                .build()
+                .perform(MockMvcRequestBuilders.post("/orders"))
+                .andReturn()
+                .getResponse()
+                .getStatus();
+    }
+
+    @Test
+    void aRequestFailsUntilTheInstanceLeads() throws Exception {
+        try (Replica replica = start()) {
+            LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
+            Runnable handler = () -> service.call(runs::incrementAndGet);
+
+            assertThatThrownBy(() -> post(handler)).hasCauseInstanceOf(NotHolderException.class);
+            WebTestClient.bindToController(new Controller(handler))
+                    .configureClient()
+                    .responseTimeout(Duration.ofMinutes(1))
+                    .build()
+                    .post()
+                    .uri("/orders")
+                    .exchange()
+                    .expectStatus()
+                    .is5xxServerError();
+
+            other.close();
+            await().until(() -> service.offer("order").isPresent());
+            assertThat(post(handler)).isEqualTo(200);
+            assertThat(runs).hasValue(1);
+        }
+    }
+
+    @Test
+    void aRequestFailsBeforeItsCallIsQueued() throws Exception {
+        try (Replica replica = start(Asynchronous.class, Work.class)) {
+            Work work = replica.context().getBean(Work.class);
+            Runnable handler = () -> work.later(runs::incrementAndGet);
+
+            assertThatThrownBy(() -> post(handler)).hasCauseInstanceOf(NotHolderException.class);
+
+            other.close();
+            await().until(() -> replica.context()
+                    .getBean(LeaderOnlyService.class)
+                    .offer("order")
+                    .isPresent());
+            assertThat(post(handler)).isEqualTo(200);
+            assertThat(runs).hasValue(1);
+        }
+    }
+
+    @Test
+    void aRequestSkipsAJobAnEventsListenersAndAMethodThatReturnsAnOptional() throws Exception {
+        try (Replica replica = start(Work.class, Relay.class)) {
+            int status = post(() -> {
+                replica.context().getBean(Work.class).job();
+                replica.context().publishEvent("order");
+                replica.context().getBean(LeaderOnlyService.class).offer("order");
+            });
+
+            assertThat(status).isEqualTo(200);
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(4);
+        }
+    }
+
+    @Test
+    void aStandbyStartsDespiteTheCallsOfARunnerAReadyListenerAndAnInitMethod() {
+        try (Replica replica = start(Starting.class)) {
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aLoopRunsAfterTheTakeover() {
+        runsAfterTheTakeover(call -> {
+            var unused = CompletableFuture.runAsync(() -> await().until(() -> {
+                call.run();
+                return runs.get() > 0;
+            }));
+        });
+    }
+
+    @Test
+    void anIntervalRunsAfterTheTakeover() {
+        CompletableFuture<Disposable> ticks = new CompletableFuture<>();
+        try {
+            runsAfterTheTakeover(call -> ticks.complete(
+                    Flux.interval(Duration.ofMillis(20)).onBackpressureDrop().subscribe(tick -> call.run())));
+        } finally {
+            ticks.getNow(() -> {}).dispose();
+        }
+    }
+
+    private void runsAfterTheTakeover(Consumer<Runnable> repeat) {
+        try (Replica replica = start()) {
+            LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
+            repeat.accept(() -> service.call(runs::incrementAndGet));
+            await().until(() -> replica.listeners().skippedCalls() > 1);
+
+            other.close();
+
+            await().until(() -> runs.get() > 0);
+        }
+    }
+
+    @Test
+    void aTaskSchedulesItselfAgainOnAStandby() {
+        try (Replica replica = start()) {
+            ManualScheduler scheduler = new ManualScheduler(Instant.EPOCH);
+            var unused = scheduler.schedule(
+                    () -> {
+                        replica.context().getBean(LeaderOnlyService.class).refresh();
+                        var unusedNext = scheduler.schedule(runs::incrementAndGet, Instant.EPOCH);
+                    },
+                    Instant.EPOCH);
+
+            scheduler.runDue();
+            scheduler.runDue();
+
+            assertThat(runs).hasValue(1);
+        }
+    }
+
+    @Test
+    void aTimersAsynchronousCallDoesNotFail() {
+        try (Replica replica = start(Asynchronous.class, Work.class)) {
+            replica.context().getBean(Work.class).later(runs::incrementAndGet);
+
+            assertThat(replica.listeners().skippedCalls()).isOne();
+            assertThat(replica.context().getBean(Asynchronous.class).failures).isEmpty();
+        }
+    }
+
+    @RestController
+    record Controller(Runnable handler) {
+        @PostMapping("/orders")
+        void post() {
+            handler.run();
+        }
+    }
+
+    @EnableAsync
+    static class Asynchronous implements AsyncConfigurer {
+        private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+
+        @Override
+        public SyncTaskExecutor getAsyncExecutor() {
+            return new SyncTaskExecutor();
+        }
+
+        @Override
+        public AsyncUncaughtExceptionHandler getAsyncUncaughtExceptionHandler() {
+            return (failure, method, arguments) -> failures.add(failure);
+        }
+    }
+
+    static class Work {
+        @LeaderOnly
+        @Async
+        public void later(Runnable work) {
+            work.run();
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "0 0 0 1 1 *")
+        public void job() {}
+
+        @LeaderOnly
+        @EventListener
+        public void on(String order) {}
+    }
+
+    record Relay(LeaderOnlyService service) {
+        @EventListener
+        void on(String order) {
+            service.store(order);
+        }
+    }
+
+    record Starting(LeaderOnlyService service) implements CommandLineRunner {
+        @PostConstruct
+        void init() {
+            service.refresh();
+        }
+
+        @Override
+        public void run(String... arguments) {
+            service.refresh();
+        }
+
+        @EventListener(ApplicationReadyEvent.class)
+        void ready() {
+            service.refresh();
+        }
+    }
+}
