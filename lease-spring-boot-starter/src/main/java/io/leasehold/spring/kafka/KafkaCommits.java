@@ -1,16 +1,8 @@
 package io.leasehold.spring.kafka;
 
-import io.leasehold.spring.internal.setup.SetupProblems;
-import io.leasehold.store.LeaseConfigurationException;
-import java.lang.reflect.Method;
 import java.util.Properties;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.listener.ContainerProperties;
-import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Keeps a stopping consumer from committing records that weren't handled. */
 final class KafkaCommits {

@@ -4,8 +4,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
-import io.leasehold.spring.internal.setup.SetupCheck;
-import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

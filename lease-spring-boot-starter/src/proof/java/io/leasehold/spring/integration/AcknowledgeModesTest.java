@@ -65,7 +65,8 @@ class AcknowledgeModesTest {
                 setUp("acknowledge mode NONE", () -> rabbit(AcknowledgeMode.NONE, "temporary", "durable")),
                 setUp("acknowledge mode NONE", () -> adapter(rabbit(AcknowledgeMode.NONE, "durable"))),
                 setUp("acknowledgement mode ALWAYS", () -> sqs(AcknowledgementMode.ALWAYS)),
-                setUp("replies asynchronously",
+                setUp(
+                        "replies asynchronously",
                         () -> kafkaAwaiting(mock(
                                 Asynchronous.class,
                                 call -> call.getMethod().getName().equals("isAsyncReplies") ? true : null))),

@@ -1,7 +1,5 @@
 package io.leasehold.spring.pubsub;
 
-import java.util.ArrayList;
-import java.util.List;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.pubsub.v1.AcknowledgeRequest;
@@ -19,12 +17,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A Pub/Sub server for one stream, which creates its orders on demand and keeps no history. It obeys the client's prefetch limit,
@@ -66,7 +65,8 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
     private final Queue<Delivery> redeliveries = new ArrayDeque<>();
     private long created;
 
-    private record Pull(StreamObserver<StreamingPullResponse> stream, long prefetch, Map<String, Delivery> outstanding) {}
+    private record Pull(
+            StreamObserver<StreamingPullResponse> stream, long prefetch, Map<String, Delivery> outstanding) {}
 
     PubSubFeed(long backlog, BadOrders bad) throws IOException {
         this.backlog = backlog;
@@ -104,13 +104,13 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
             responses.onNext(StreamingPullResponse.getDefaultInstance());
         } else {
             Pull pull = new Pull(responses, request.getMaxOutstandingMessages(), new HashMap<>());
- pulls.add(pull);
- feed(pull);
+            pulls.add(pull);
+            feed(pull);
         }
     }
 
     private void feed(Pull pull) {
- while (canDeliver(pull)) {
+        while (canDeliver(pull)) {
             StreamingPullResponse.Builder response = StreamingPullResponse.newBuilder();
             while (canDeliver(pull) && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
                 Delivery next = redeliveries.isEmpty() ? create() : redeliveries.remove();
@@ -126,7 +126,7 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
     }
 
     private boolean canDeliver(Pull pull) {
- return pull.outstanding().size() < pull.prefetch() && (created < backlog || !redeliveries.isEmpty());
+        return pull.outstanding().size() < pull.prefetch() && (created < backlog || !redeliveries.isEmpty());
     }
 
     private Delivery create() {
@@ -153,15 +153,15 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
     }
 
     private void nack(Pull pull, String ackId) {
- Delivery nacked = pull.outstanding().remove(ackId);
+        Delivery nacked = pull.outstanding().remove(ackId);
         if (nacked != null && nacked.attempt() != bad.maxAttempts) {
             redeliveries.add(new Delivery(nacked.message(), nacked.attempt() + 1));
         }
     }
 
     private void answer(StreamObserver<Empty> response) {
- pulls.forEach(this::feed);
- response.onNext(Empty.getDefaultInstance());
+        pulls.forEach(this::feed);
+        response.onNext(Empty.getDefaultInstance());
         response.onCompleted();
     }
 
