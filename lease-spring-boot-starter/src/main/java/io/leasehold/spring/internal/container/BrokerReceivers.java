@@ -4,7 +4,6 @@ import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.ListenerOwner;
-import io.leasehold.spring.internal.listener.NamedListeners;
 import io.leasehold.spring.internal.listener.Receiver;
 import java.util.List;
 import java.util.stream.Stream;
@@ -36,10 +35,10 @@ public abstract class BrokerReceivers implements Receiver.Finder {
 
     @Override
     public final Stream<Receiver> receivers() {
-        List<String> following = context.getBean(NamedListeners.class).following();
+        ContextLeases leases = context.getBean(ContextLeases.class);
         return context.getBean(source, ListenerSource.class)
                 .containers()
-                .filter(container -> container instanceof ListenerOwner && !following.contains(container.name()))
+                .filter(container -> container instanceof ListenerOwner && !leases.isFollowedBy(container))
                 .map(this::receiverOf);
     }
 

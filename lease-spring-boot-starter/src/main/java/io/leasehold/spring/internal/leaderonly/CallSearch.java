@@ -42,7 +42,7 @@ public final class CallSearch {
         skippable.forEach(method -> packages.add(rootPackageOf(method.type())));
     }
 
-    /** @param related the beans whose {@code @Bean} methods may have created the handlers' lambdas */
+    /** Follows the handlers. The {@code @Bean} methods of the related beans may have created their lambdas. */
     public CallSearch from(HandlerMethods handlers, List<String> related) {
         for (LeaderOnlyMethod method : handlers.methods()) {
             if (method.isAdvised()) {

@@ -79,6 +79,12 @@ class CallerCheckTest {
         assertThat(problemsWith(Indirect.class, Handlers.class)).hasSize(3);
     }
 
+    /** Such a listener follows the lease under another name than its container's id. */
+    @Test
+    void anAnnotatedListenerWithoutAnIdIsAccepted() {
+        assertThat(problemsWith(Annotated.class)).isEmpty();
+    }
+
     @Test
     void aContainerBeanIsRefusedUntilItIsSelected() {
         ApplicationContextRunner containers = runner.withBean(Containers.class);
@@ -171,6 +177,14 @@ class CallerCheckTest {
 
         @SqsListener("https://sqs.invalid/123456789012/orders")
         void sqs(String order) {
+            service.store(order);
+        }
+    }
+
+    record Annotated(LeaderOnlyService service) {
+        @LeaderOnly
+        @RabbitListener(queues = "orders")
+        void rabbit(String order) {
             service.store(order);
         }
     }
