@@ -43,6 +43,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
             "org.springframework.jdbc.core.JdbcTemplate",
             "org.springframework.jdbc.datasource.JdbcTransactionObjectSupport",
+            "org.springframework.messaging.handler.HandlerMethod",
             "org.springframework.test.context.TestContext",
             "org.springframework.transaction.support.TransactionSynchronizationManager",
             "software.amazon.awssdk.services.s3.S3Client",
@@ -70,8 +71,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.boot.autoconfigure.mongo.MongoProperties",
             "org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails",
             "org.springframework.boot.mongodb.autoconfigure.MongoProperties",
-            "org.springframework.data.redis.listener.RedisMessageListenerContainer",
-            "org.springframework.kafka.listener.ContainerProperties");
+            "org.springframework.data.redis.listener.RedisMessageListenerContainer");
 
     /** The private fields that keep a hand-over from losing messages, keyed by their declaring type. */
     private static final Map<String, List<String>> LISTENER_FIELDS = Map.of(

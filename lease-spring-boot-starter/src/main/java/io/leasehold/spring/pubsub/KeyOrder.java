@@ -40,9 +40,9 @@ final class KeyOrder {
     /** The ids of messages that have lost their place. They wait for no other message, and no other waits for them. */
     private final Set<String> outOfOrder = new LinkedHashSet<>();
 
-    private final Set<CompletableFuture<Boolean>> pauses = new HashSet<>();
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private volatile @Nullable Boolean ordered;
-    private boolean closed;
+    
     private long retriesFromNs;
 
     KeyOrder(LeaseRuntime runtime) {
@@ -111,8 +111,7 @@ final class KeyOrder {
         if (!appliesTo(message)) {
             return false;
         }
-        CompletableFuture<Boolean> pause = new CompletableFuture<>();
-        Future<?> alarm;
+        long pauseNs;
         synchronized (this) {
             long triedNs = runtime.nowNs() - firstFailureNs;
             long leftNs = RETRY_TIME.toNanos() - triedNs;
@@ -120,20 +119,14 @@ final class KeyOrder {
                 // Bad messages or a long outage would otherwise keep the threads from the other keys.
                 retriesFromNs = runtime.nowNs() + KEY_TIME.toNanos();
             }
-            if (closed || runtime.nowNs() - retriesFromNs < 0 || outOfOrder.contains(message.getMessageId())) {
+            if (closed.isDone() || runtime.nowNs() - retriesFromNs < 0 || outOfOrder.contains(message.getMessageId())) {
                 beforeNack(message);
                 return false;
             }
-            pauses.add(pause);
-            alarm = runtime.timer()
-                    .schedule(() -> pause.complete(true), Math.min(leftNs, Math.max(FIRST_PAUSE_NS, triedNs)));
+            pauseNs = Math.min(leftNs, Math.max(FIRST_PAUSE_NS, triedNs));
         }
-        boolean retries = pause.join();
-        synchronized (this) {
-            alarm.cancel(false);
-            pauses.remove(pause);
-        }
-        return retries;
+        runtime.either(closed, closed, Duration.ofNanos(pauseNs)).join();
+        return !closed.isDone();
     }
 
     private void beforeNack(PubsubMessage message) {
@@ -160,8 +153,7 @@ final class KeyOrder {
     }
 
     /** Ends the retries. */
-    synchronized void close() {
-        closed = true;
-        pauses.forEach(pause -> pause.complete(false));
+    void close() {
+ closed.complete(true);
     }
 }
