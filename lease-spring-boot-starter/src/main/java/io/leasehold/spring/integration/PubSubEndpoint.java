@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.health.HealthTracker;
 import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
@@ -26,7 +27,8 @@ import org.springframework.util.ReflectionUtils;
  * adapter's ack has no effect after a nack from this class.
  */
 final class PubSubEndpoint extends InboundEndpoint {
-    private final EndpointGroup group;
+    private final PubSubInboundChannelAdapter adapter;
+ private final EndpointGroup group;
     private final boolean seesSubscriber;
     private final Subscription subscription;
     private final @Nullable Runnable subscribeAgain;
@@ -39,7 +41,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         this.templates = context;
         this.subscription = new Subscription(
                 group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
-        PubSubInboundChannelAdapter adapter = (PubSubInboundChannelAdapter) endpoint;
+        this.adapter = (PubSubInboundChannelAdapter) endpoint;
         subscribeAgain = subscribeAgain(adapter);
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
                 ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
@@ -67,6 +69,9 @@ final class PubSubEndpoint extends InboundEndpoint {
             return super.send(channel, message, timeout);
         } finally {
             endCall.run();
+ if (adapter.getAckMode() == AckMode.MANUAL) {
+ subscription.growIfIdle();
+ }
         }
     }
 
@@ -160,7 +165,7 @@ final class PubSubEndpoint extends InboundEndpoint {
 
         @Override
         public @Nullable HealthTracker registerTracker(String name) {
-            subscription.beforeSubscribe(name, subscribeAgain);
+            subscription.beforeSubscribe(name, 1, subscribeAgain);
             return delegate == null ? null : delegate.registerTracker(name);
         }
 

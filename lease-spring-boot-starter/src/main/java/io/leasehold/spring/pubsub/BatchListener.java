@@ -26,7 +26,8 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     private final Payloads<T> payloads;
     private final ThrowingConsumer<? super List<T>> handler;
     private final LeaseRuntime runtime;
-    private final BatchQueue queue;
+    private final int maxSize;
+ private final BatchQueue queue;
     private final BatchSplitter splitter;
 
     /** Whether the latest failed batch or part had bad data, and a stop could afford its parts. */
@@ -45,12 +46,18 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         this.payloads = payloads;
         this.handler = handler;
         this.runtime = LeaseRuntime.of(owner.context());
-        this.queue = new BatchQueue(maxSize, this, runtime);
+        this.maxSize = maxSize;
+ this.queue = new BatchQueue(maxSize, this, runtime);
         this.splitter = splitter;
     }
 
     @Override
-    void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
+ int batchSize() {
+ return maxSize;
+ }
+
+ @Override
+ void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
         queue.add(delivery);
     }
 

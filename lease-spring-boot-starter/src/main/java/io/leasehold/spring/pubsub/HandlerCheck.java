@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub;
 
+import java.util.ArrayList;
 import io.leasehold.spring.internal.setup.MethodCalls;
 import io.leasehold.spring.internal.setup.MethodCalls.Call;
 import io.leasehold.spring.internal.setup.MethodCalls.Use;
@@ -37,14 +38,18 @@ final class HandlerCheck {
     private static final int DEPTH = 3;
 
     private final ApplicationContext context;
+    private final String application;
 
-    private HandlerCheck(ApplicationContext context) {
-        this.context = context;
+    private HandlerCheck(ApplicationContext context, String application) {
+ this.context = context;
+ this.application = application;
     }
 
     static void check(Object handler, String container, ApplicationContext context) {
-        HandlerCheck check = new HandlerCheck(context);
-        Optional<Call> found = MethodCalls.targetOf(handler).flatMap(target -> check.unfinished(target, DEPTH));
+        HandlerCheck check = new HandlerCheck(context, rootPackageOf(handler.getClass()));
+        Optional<Call> found = MethodCalls.targetOf(handler)
+                .or(() -> ownMethodOf(handler.getClass()))
+                .flatMap(target -> check.unfinished(target, Object.class, DEPTH));
         if (found.isPresent()) {
             Call call = found.get();
             throw new LeaseConfigurationException(
@@ -57,31 +62,62 @@ final class HandlerCheck {
         }
     }
 
+    /** Kotlin compiles such a lambda to a class. */
+    private static Optional<Call> ownMethodOf(Class<?> type) {
+        return Stream.of(type.getDeclaredMethods())
+                .filter(method -> method.getName().equals("acceptWithException") && !method.isBridge())
+                .map(method -> new Call(type, method, Use.STATEMENT))
+                .findFirst();
+    }
+
+    /** Such as {@code com.example}. */
+    private static String rootPackageOf(Class<?> type) {
+        return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
+    }
+
     /** The call that leaves the work of this statement unfinished. */
-    private Optional<Call> unfinished(Call statement, int depth) {
-        if (isLate(statement)) {
-            return Optional.of(statement);
+    private Optional<Call> unfinished(Call statement, Class<?> caller, int depth) {
+        if (isLate(statement, caller)) {
+            return worksFirst(statement, caller) ? Optional.empty() : Optional.of(statement);
         }
         Method method = statement.method();
-        // An annotation such as @Transactional can wait for the method's futures, as Kafka's transactions do.
-        boolean mayWait = Stream.of(method, method.getDeclaringClass())
-                .flatMap(element -> Stream.of(element.getAnnotations()))
-                .anyMatch(each -> each.annotationType().getSimpleName().equals("Transactional"));
-        List<Call> calls = depth == 0
-                ? List.of()
-                : MethodCalls.in(method).stream()
-                        .filter(call -> call.use() != Use.FUNCTION && (isLate(call) || !isIncidental(call)))
-                        .toList();
+        Class<?> owner = method.getDeclaringClass();
+        List<Call> calls = depth == 0 ? List.of() : workIn(method);
         List<Call> statements =
                 calls.stream().filter(call -> call.use() == Use.STATEMENT).toList();
-        boolean onlyStartsWork = !mayWait && calls.stream().allMatch(this::isLate);
-        if (calls.size() == 1 && statements.size() == 1 && !mayWait) {
-            return unfinished(statements.get(0), depth - 1);
-        }
-        boolean isLambda = method.getName().contains("lambda$");
+        // A transaction can wait for the method's futures, as Kafka's does.
+        boolean mayWait = Stream.of(method, owner)
+                .flatMap(element -> Stream.of(element.getAnnotations()))
+                .anyMatch(each -> each.annotationType().getSimpleName().equals("Transactional"));
+        boolean onlyStartsWork = !mayWait && calls.stream().allMatch(call -> isLate(call, owner));
         return statements.stream()
-                .filter(call -> onlyStartsWork || (isLazy(call) && (isLambda || calls.size() == 1)))
+                .filter(call -> isLazy(call) || onlyStartsWork || (calls.size() == 1 && !mayWait))
+                .flatMap(call -> unfinished(call, owner, depth - 1).stream())
                 .findFirst();
+    }
+
+    /** Whether the application's method does some work, and returns only the future of what follows. */
+    private boolean worksFirst(Call call, Class<?> caller) {
+        Class<?> owner = call.method().getDeclaringClass();
+        return isFuture(call)
+                && !isAsync(call, caller)
+                && rootPackageOf(owner).equals(application)
+                && workIn(call.method()).stream().anyMatch(each -> each.use() == Use.STATEMENT && !isLate(each, owner));
+    }
+
+    /** A function that is passed to {@code forEach} counts as a statement. */
+    private List<Call> workIn(Method method) {
+        List<Call> all = new ArrayList<>(MethodCalls.in(method));
+        for (int index = all.size() - 1; index > 0; index--) {
+            Call function = all.get(index - 1);
+            if (function.use() == Use.FUNCTION && all.get(index).method().getName().equals("forEach")) {
+                all.set(index, new Call(function.owner(), function.method(), Use.STATEMENT));
+            }
+        }
+        return all.stream()
+                .filter(call -> call.use() != Use.FUNCTION)
+                .filter(call -> isLate(call, method.getDeclaringClass()) || !isIncidental(call))
+                .toList();
     }
 
     private static boolean isIncidental(Call call) {
@@ -96,8 +132,8 @@ final class HandlerCheck {
                         && call.method().getName().matches("get[A-Z]\\w*"));
     }
 
-    private boolean isLate(Call call) {
-        return isLazy(call) || isFuture(call) || isSubscription(call) || isTask(call) || isAsync(call);
+    private boolean isLate(Call call, Class<?> caller) {
+        return isLazy(call) || isFuture(call) || isSubscription(call) || isTask(call) || isAsync(call, caller);
     }
 
     /** Not every Publisher is lazy: a query of jOOQ is one, and its builder's methods return it. */
@@ -111,7 +147,9 @@ final class HandlerCheck {
 
     private static boolean isFuture(Call call) {
         Class<?> type = call.method().getReturnType();
-        return Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type);
+        // Netty's futures return themselves after they have waited.
+        return (Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type))
+                && !(call.owner().isAssignableFrom(type) && call.method().getName().matches("(sync|await).*"));
     }
 
     private static boolean isSubscription(Call call) {
@@ -123,9 +161,9 @@ final class HandlerCheck {
                 && call.method().getName().equals("execute");
     }
 
-    /** The annotation has an effect only on a bean, and only with {@code @EnableAsync}. */
-    private boolean isAsync(Call call) {
-        if (!context.containsLocalBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
+    /** The annotation has an effect only with {@code @EnableAsync}, and only on a call from outside the bean. */
+    private boolean isAsync(Call call, Class<?> caller) {
+        if (call.owner() == caller || !context.containsLocalBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
                 || !(context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans)) {
             return false;
         }

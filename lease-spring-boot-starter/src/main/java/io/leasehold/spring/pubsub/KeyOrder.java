@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A failed message is first retried in its callback, which holds up its key. Once it is nacked, its redelivery queues behind
  * the key's later messages, so these can't wait for it. They are nacked too, unless that would use up their delivery attempts.
+ * A message that returns and fails again loses its place, because bad messages would otherwise keep their key blocked.
  */
 final class KeyOrder {
     static final Duration RETRY_TIME = Duration.ofSeconds(3);
 
-    /** How long later messages are nacked for one that doesn't succeed. Also the time without retries after they were in vain. */
+    /** How long later messages are nacked for one that doesn't return. Also the time without retries after they were in vain. */
     static final Duration KEY_TIME = Duration.ofSeconds(30);
 
     private static final long FIRST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -64,7 +65,7 @@ final class KeyOrder {
     }
 
     /**
-     * Whether the message has to be nacked, because an earlier one of its key hasn't succeeded.
+     * Whether the message has to be nacked, because an earlier one of its key hasn't returned.
      *
      * @param ahead the ids of the messages that come before it in the same call
      */
@@ -88,7 +89,7 @@ final class KeyOrder {
         }
     }
 
-    /** The key's later messages needn't wait for this one: it has succeeded, or it is unreadable. */
+    /** The key's later messages needn't wait for this one: it has succeeded, is unreadable, or has lost its place. */
     void settled(PubsubMessage message) {
         if (appliesTo(message)) {
             synchronized (this) {
@@ -130,8 +131,10 @@ final class KeyOrder {
     }
 
     private void beforeNack(PubsubMessage message) {
-        if (Subscription.attemptOf(message) > 0) {
+        Returned known = returned.get(message.getOrderingKey());
+        if (Subscription.attemptOf(message) > 0 || (known != null && known.ids().contains(message.getMessageId()))) {
             giveUp(message.getMessageId());
+            settled(message);
         } else if (!outOfOrder.contains(message.getMessageId())) {
             returned.computeIfAbsent(
                             message.getOrderingKey(), key -> new Returned(new LinkedHashSet<>(), runtime.nowNs()))

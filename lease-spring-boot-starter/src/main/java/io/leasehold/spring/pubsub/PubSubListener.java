@@ -117,7 +117,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         // Set first, because a message can arrive before the template returns.
         subscribed = true;
         try {
-            subscription.beforeSubscribe(subscriptionName, followsLease ? this::addSubscriber : null);
+            subscription.beforeSubscribe(subscriptionName, batchSize(), followsLease ? this::addSubscriber : null);
             subscriber = addSubscriber();
         } catch (RuntimeException | Error e) {
             subscribed = false;
@@ -125,7 +125,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         }
     }
 
-    private @Nullable Subscriber addSubscriber() {
+    int batchSize() {
+ return 1;
+ }
+
+ private @Nullable Subscriber addSubscriber() {
         Subscriber added = template.subscribe(subscriptionName, this::receive);
         // A test's mock of the template may return null.
         if (added != null) {

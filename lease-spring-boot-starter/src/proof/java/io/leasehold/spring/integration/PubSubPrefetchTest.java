@@ -1,5 +1,11 @@
 package io.leasehold.spring.integration;
 
+import org.springframework.integration.annotation.ServiceActivator;
+import org.springframework.messaging.Message;
+import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -108,6 +114,41 @@ class PubSubPrefetchTest {
         server.publish(1000);
         try (MessagingInstance leader = start(PubSubSetUp.CONTAINER, SUBSCRIBER + "executor-threads=32")) {
             await().until(() -> leader.work().begun.get() == 32 && prefetch() == 80);
+
+ assertThat(server.limits()).as("room for large messages").allMatch(limits -> limits.bytes() >= limits.messages() * 150_000);
+        }
+    }
+
+    @Test
+    void anAdapterThatCollectsSlowMessagesGetsAllThatItWaitsFor() {
+        server.showAttempts();
+        server.publish(100);
+        try (MessagingInstance leader = MessagingInstance.onPubSub(
+                server.address(),
+                MemoryStores.lease(),
+                List.of(MessagingBeans.Adapter.class, Collector.class),
+                "lease.listeners=adapter",
+                "adapter.ack=MANUAL")) {
+            leader.work().beforeStoring = () -> leader.clock().skip(Duration.ofSeconds(1));
+            leader.work().proceed();
+
+            await().until(() -> leader.work().stored.size() == 100);
+            leader.replica().context().getBean(Collector.class).kept.forEach(BasicAcknowledgeablePubsubMessage::ack);
+        }
+    }
+
+    static class Collector {
+        final Queue<BasicAcknowledgeablePubsubMessage> kept = new ConcurrentLinkedQueue<>();
+        private final MessagingInstance.Work work;
+
+        Collector(MessagingInstance.Work work) {
+            this.work = work;
+        }
+
+        @ServiceActivator(inputChannel = "input")
+        public void keep(Message<String> message) {
+            kept.add(GcpPubSubHeaders.getOriginalMessage(message).orElseThrow());
+            work.store(message.getPayload());
         }
     }
 

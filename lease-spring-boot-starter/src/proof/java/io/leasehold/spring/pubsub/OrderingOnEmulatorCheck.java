@@ -71,8 +71,9 @@ class OrderingOnEmulatorCheck {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
-                if (text.equals("a-3") && failures.incrementAndGet() <= 8) {
-                    shop.clock.skip(Duration.ofSeconds(2));
+                // The call and its retry fail, and before them the batch.
+ if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
+ shop.clock.skip(KeyOrder.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
             });
@@ -83,26 +84,19 @@ class OrderingOnEmulatorCheck {
     }
 
     @Test
-    void aBadMessageHoldsUpOnlyItsKeyAndOnlyForALimitedTime() {
+    void badMessagesHoldUpTheirKeysOnlyUntilTheyReturn() {
         try (Shop shop = new Shop(true, false)) {
             AtomicInteger failures = new AtomicInteger();
-            shop.publish("a", 0, 5);
+ shop.publish("a", 0, 20);
             shop.start(false, text -> {
-                if (text.equals("a-2")) {
-                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
+                if (text.endsWith("2")) {
+ shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
-            await().until(() -> failures.get() > 3);
-            shop.publish("b", 0, 5);
-            await().until(() -> shop.storedOf("b").size() == 5);
-            assertThat(shop.storedOf("a")).containsExactly("a-0", "a-1");
+            await().until(() -> shop.stored.size() == 18);
 
-            shop.clock.skip(KeyOrder.KEY_TIME);
-            await().until(() -> shop.storedOf("a").size() == 4);
-            shop.publish("a", 5, 6);
-
-            await().until(() -> shop.stored.contains("a-5"));
+            assertThat(shop.stored).isEqualTo(texts("a", 0, 20).stream().filter(text -> !text.endsWith("2")).toList());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub;
 
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Named.named;
@@ -82,7 +83,16 @@ class UnfinishedHandlersTest {
                             orders.save(text);
                             orders.saveLazily(text);
                         })),
-                refused("in a service", NEVER, ".block()", (t, orders) -> of(t, orders::forgetToBlock)),
+                refused("forEach", NEVER, ".block()", (t, orders) -> of(t, text -> List.of(text).forEach(orders::saveLazily))),
+   refused("a class", NEVER, ".block()", (t, orders) -> of(t, new PubSubListenerContainer.Handler<>() {
+       private static final long serialVersionUID = 1L;
+
+       @Override
+       public void acceptWithException(String text) {
+           orders.saveLazily(text);
+       }
+   })),
+   refused("in a service", NEVER, ".block()", (t, orders) -> of(t, orders::forgetToBlock)),
                 refused(
                         "subscribe",
                         EARLY,
@@ -137,7 +147,10 @@ class UnfinishedHandlersTest {
                             published.thenRun(() -> LOG.debug("Published"));
                             published.join();
                         })),
-                accepted("a result as JPA's", (t, orders) -> of(t, orders::save)),
+                accepted("a bean's own @Async method", (t, orders) -> of(t, orders::saveThroughOwnAsyncMethod)),
+ accepted("the future of a notification", (t, orders) -> of(t, orders::saveAndNotify)),
+ accepted("a future of Netty", (t, orders) -> of(t, text -> ImmediateEventExecutor.INSTANCE.submit(() -> orders.save(text)).sync())),
+ accepted("a result as JPA's", (t, orders) -> of(t, orders::save)),
                 accepted(
                         "save, then notify",
                         (t, orders) -> of(t, text -> {
@@ -253,7 +266,20 @@ class UnfinishedHandlersTest {
         }
 
         void forgetToBlock(String text) {
-            saveLazily(text);
+            saveLazily(tidy(text));
+        }
+
+        private String tidy(String text) {
+            return text.trim();
+        }
+
+        void saveThroughOwnAsyncMethod(String text) {
+            saveLater(text);
+        }
+
+        CompletableFuture<String> saveAndNotify(String text) {
+            save(text);
+            return new CompletableFuture<>();
         }
 
         @Async

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * stream's limit is fixed, and closing a stream delays the messages on their way, so each step adds a subscriber.
  */
 final class Prefetch implements FlowControls.Choice {
-    static final long FIRST = 10;
+    private static final long FIRST = 10;
 
     private static final long DEFAULT_BYTES = 100 * 1024 * 1024;
 
@@ -28,16 +28,23 @@ final class Prefetch implements FlowControls.Choice {
     private boolean automatic;
     private long limit;
     private long step;
+ private long spareBytes;
     private long wanted;
     private long running;
     private long finished;
     private long busyNs;
     private long changedNs;
 
-    /** @param budget how long the handler may need for the prefetched messages; null if the limit needn't start small */
-    Prefetch(LongSupplier nowNs, @Nullable Duration budget) {
+    /**
+     * Creates a limit that has no subscriber yet.
+     *
+     * @param budget how long the handler may need for the prefetched messages; null if the limit needn't start small
+     * @param batchSize the most messages in one call of the handler
+     */
+    Prefetch(LongSupplier nowNs, @Nullable Duration budget, int batchSize) {
         this.nowNs = nowNs;
         this.budget = budget;
+        this.limit = Math.max(FIRST, batchSize);
     }
 
     /** Spring Cloud GCP removes both default limits if any property of the flow control is set. */
@@ -47,16 +54,17 @@ final class Prefetch implements FlowControls.Choice {
                 configured, () -> FlowControlSettings.newBuilder().build());
         Long count = settings.getMaxOutstandingElementCount();
         long bytes = Objects.requireNonNullElse(settings.getMaxOutstandingRequestBytes(), DEFAULT_BYTES);
-        // The first subscriber has half of the bytes, so that large messages still use several threads.
-        if (automatic) {
-            count = step;
-            bytes = bytes / 2 / (Subscription.DEFAULT_PREFETCH - FIRST) * step;
-        } else if (count == null && canAdd && budget != null) {
+        if (!automatic && count == null && canAdd && budget != null && limit < Subscription.DEFAULT_PREFETCH) {
             automatic = true;
             growing = true;
-            limit = FIRST;
-            count = FIRST;
-            bytes /= 2;
+            step = limit;
+            spareBytes = bytes;
+        }
+        if (automatic) {
+            count = step;
+            // A share in proportion to the count would leave threads idle if the messages are large.
+            bytes = growing ? spareBytes / 2 : spareBytes;
+            spareBytes -= bytes;
         }
         return settings.toBuilder()
                 .setMaxOutstandingElementCount(Objects.requireNonNullElse(count, Subscription.DEFAULT_PREFETCH))
@@ -82,6 +90,13 @@ final class Prefetch implements FlowControls.Choice {
     synchronized void occupied(long messages) {
         if (2 * messages >= limit) {
             wanted = Math.max(wanted, 2 * limit);
+        }
+    }
+
+    /** The application may be collecting messages before it acknowledges them, and so needs more of them. */
+    synchronized void growIfIdleFor(Duration time) {
+        if (running == 0 && nowNs.getAsLong() - changedNs >= time.toNanos()) {
+            wanted = Subscription.DEFAULT_PREFETCH;
         }
     }
 

@@ -46,7 +46,9 @@ final class Subscribers extends ApiService.Listener {
         FlowControls.forgetNext();
         all.add(subscriber);
         subscriber.addListener(this, Runnable::run);
-        if (stopped || subscriber.state() == State.FAILED) {
+        // An adapter may have stopped it before the listener was added.
+ State state = subscriber.state();
+ if (stopped || state == State.STOPPING || state == State.TERMINATED || state == State.FAILED) {
             stop();
         }
         measure(unchanged -> {});

@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub.internal;
 
+import java.util.concurrent.Future;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.PubsubMessage;
@@ -34,6 +35,8 @@ public final class Subscription {
             "spring.cloud.gcp.pubsub.subscriber.flow-control.max-outstanding-element-count";
     public static final long DEFAULT_PREFETCH = 1000;
 
+    private static final Duration IDLE = Duration.ofSeconds(2);
+
     /** The lowest limit that a dead-letter policy can have. A message doesn't show the actual one. */
     private static final int FEWEST_ATTEMPTS = 5;
 
@@ -63,7 +66,7 @@ public final class Subscription {
         this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
         this.factories = factories;
         this.probe = new SubscriptionProbe(runtime, factories);
-        this.subscribers = new Subscribers("", List.of(), new Prefetch(runtime::nowNs, null), () -> {});
+        this.subscribers = new Subscribers("", List.of(), new Prefetch(runtime::nowNs, null, 1), () -> {});
         SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
@@ -75,11 +78,12 @@ public final class Subscription {
     /**
      * To be called on the thread that then creates a subscriber, and passes it to {@link #started}.
      *
+     * @param batchSize the most messages in one call of the handler
      * @param subscribeAgain does both for a further subscriber; null if the {@link Prefetch} limit can't or needn't start small
      */
-    public void beforeSubscribe(String name, @Nullable Runnable subscribeAgain) {
+    public void beforeSubscribe(String name, int batchSize, @Nullable Runnable subscribeAgain) {
         if (subscribers.retire()) {
-            Prefetch prefetch = new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime());
+            Prefetch prefetch = new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime(), batchSize);
             subscribers = new Subscribers(
                     name, factories.get(), prefetch, Objects.requireNonNullElse(subscribeAgain, () -> {}));
             subscribers.limitNext();
@@ -111,6 +115,15 @@ public final class Subscription {
         Subscribers current = subscribers;
         current.measure(prefetch -> prefetch.begun(messages));
         return () -> current.measure(prefetch -> prefetch.ended(messages));
+    }
+
+    /** To be called after a call that may have kept its message without a reply. Such messages could fill a small limit. */
+    public void growIfIdle() {
+        Subscribers current = subscribers;
+        current.measure(growing -> {
+            Future<?> unused = runtime.runAfter(
+                    IDLE.toNanos(), () -> current.measure(prefetch -> prefetch.growIfIdleFor(IDLE)));
+        });
     }
 
     /** So many messages wait for a delayed nack. */
