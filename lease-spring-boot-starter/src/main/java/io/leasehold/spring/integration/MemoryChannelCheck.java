@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import java.util.Map;
 import static io.leasehold.spring.integration.SharedMarks.field;
 
 import io.leasehold.spring.integration.FlowSources.Source;
@@ -44,8 +45,10 @@ final class MemoryChannelCheck implements SetupCheck {
 
     static boolean holdsMessagesInMemory(MessageChannel channel) {
         if (channel instanceof QueueChannel) {
-            return !(field(channel, "queue") instanceof MessageGroupQueue queue)
-                    || field(queue, "messageGroupStore") instanceof SimpleMessageStore;
+            Object queue = field(channel, "queue");
+            return queue instanceof MessageGroupQueue
+                    ? field(queue, "messageGroupStore") instanceof SimpleMessageStore
+                    : queue == null || queue.getClass().getName().startsWith("java.util.");
         }
         return channel instanceof AbstractExecutorChannel
                 && (!(channel instanceof PublishSubscribeChannel) || field(channel, "executor") != null);
@@ -67,11 +70,14 @@ final class MemoryChannelCheck implements SetupCheck {
         }
     }
 
-    /** Kafka's assigned partitions and a durable subscription keep their position for the next leader. */
+    /** Kafka's assigned partitions and a durable subscription keep their position for the next leader. MQTT's QoS 0 doesn't. */
     private static boolean mayKeepMessages(Source source) {
         AbstractEndpoint endpoint = source.endpoint();
         Object container = endpoint == null ? null : FlowSources.containerOf(endpoint);
-        return source.delivery() != Delivery.OWN_COPY
+        boolean isAtMostOnce = field(endpoint, "topics") instanceof Map<?, ?> qualities
+                && !qualities.isEmpty()
+                && qualities.values().stream().allMatch(Integer.valueOf(0)::equals);
+        return (source.delivery() != Delivery.OWN_COPY && !isAtMostOnce)
                 || field(container, "containerProperties.topicPartitions") != null
                 || Boolean.TRUE.equals(field(container, "subscriptionDurable"));
     }
@@ -85,8 +91,7 @@ final class MemoryChannelCheck implements SetupCheck {
         Object owner =
                 endpoint instanceof SourcePollingChannelAdapter poller ? InboundEndpoint.sourceOf(poller) : endpoint;
         Object container = FlowSources.containerOf(endpoint);
-        return endpoint instanceof MessagingGatewaySupport
-                || Stream.of(
+        return endpoint instanceof MessagingGatewaySupport || Boolean.TRUE.equals(field(endpoint, "manualAcks")) || Stream.of(
                                 field(owner, "ackMode"),
                                 field(container, "acknowledgeMode"),
                                 field(container, "containerProperties.ackMode"))

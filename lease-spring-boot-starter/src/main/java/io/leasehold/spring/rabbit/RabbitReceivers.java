@@ -9,7 +9,7 @@ import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.context.ApplicationContext;
 
-/** The instances share a queue, unless it is exclusive, a stream, or named for one instance. */
+/** The instances share a queue, unless it is exclusive, auto-delete, a stream, or named for one instance. */
 final class RabbitReceivers extends BrokerReceivers {
     private final ApplicationContext context;
 
@@ -28,7 +28,7 @@ final class RabbitReceivers extends BrokerReceivers {
     private Delivery ofQueue(String name) {
         boolean isCopy = declaredQueues()
                 .filter(queue -> queue.getName().equals(name))
-                .anyMatch(queue -> queue.isExclusive()
+                .anyMatch(queue -> queue.isExclusive() || queue.isAutoDelete()
                         || "stream".equals(queue.getArguments().get("x-queue-type")));
         return isCopy ? Delivery.OWN_COPY : byName(name);
     }

@@ -1,5 +1,10 @@
 package io.leasehold.spring.integration;
 
+import static org.mockito.Mockito.RETURNS_MOCKS;
+import org.springframework.integration.mqtt.inbound.MqttPahoMessageDrivenChannelAdapter;
+import org.springframework.integration.mqtt.core.MqttPahoClientFactory;
+import org.springframework.data.redis.support.collections.RedisList;
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
@@ -152,6 +157,8 @@ class FlowChecksTest {
         MessageChannel persistent = new QueueChannel(new MessageGroupQueue(mock(ChannelMessageStore.class), "orders"));
 
         assertAccepted(with(subscription("orders"), persistent, Activator.class));
+ RedisList<Message<?>> list = mock();
+ assertAccepted(with(subscription("orders"), new QueueChannel(list), Activator.class));
         assertAccepted(with(subscription("orders"), new PublishSubscribeChannel(), Activator.class)
                 .withBean(SideBranch.class));
         assertAccepted(with(subscription("orders"), new DirectChannel(), FlowWithSideBranch.class));
@@ -169,8 +176,17 @@ class FlowChecksTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {CallingFlow.class, NamingFlow.class, CallingActivator.class})
-    void anAdapterOnEveryInstanceIsRefusedUntilItIsSelected(Class<?> handler) {
+    @CsvSource({"1, false, 1", "1, true, 0", "0, false, 0"})
+    void aChannelInMemoryBehindMqttIsRefusedOnlyIfItLosesAKeptMessage(int quality, boolean manual, int problems) {
+        MqttPahoClientFactory clients = mock(MqttPahoClientFactory.class, RETURNS_MOCKS);
+        var adapter = new MqttPahoMessageDrivenChannelAdapter("tcp://mqtt.invalid", "shop", clients, "orders");
+        adapter.setQos(quality);
+        adapter.setManualAcks(manual);
+
+        assertThat(SetupOutcome.problemsOf(with(adapter, new QueueChannel(), Activator.class))).hasSize(problems);
+    }
+
+    @ParameterizedTest @ValueSource(classes = {CallingFlow.class, NamingFlow.class, CallingActivator.class}) void anAdapterOnEveryInstanceIsRefusedUntilItIsSelected(Class<?> handler) {
         assertRefused(with(subscription("orders"), new DirectChannel(), handler), EVERYWHERE);
         assertAccepted(with(subscription("orders"), new DirectChannel(), handler)
                 .withPropertyValues("lease.listeners=source"));
@@ -187,6 +203,7 @@ class FlowChecksTest {
     void aPollerThatOnlyReadsOrTicksIsAccepted() {
         assertAccepted(polling(""));
         assertAccepted(runner.withBean(Ticking.class));
+ assertAccepted(runner.withBean(Purging.class).withBean(PassingTheTime.class));
     }
 
     private ApplicationContextRunner polling(String update) {
@@ -332,6 +349,20 @@ class FlowChecksTest {
         IntegrationFlow flow(LeaderOnlyService service) {
             return IntegrationFlow.fromSupplier(() -> "tick")
                     .handle(message -> service.refresh())
+                    .get();
+        }
+    }
+
+    static class Purging {
+        @LeaderOnly
+        public void purge(Instant before) {}
+    }
+
+    static class PassingTheTime {
+        @Bean
+        IntegrationFlow flow(Purging service) {
+            return IntegrationFlow.fromSupplier(Instant::now)
+                    .handle(message -> service.purge((Instant) message.getPayload()))
                     .get();
         }
     }

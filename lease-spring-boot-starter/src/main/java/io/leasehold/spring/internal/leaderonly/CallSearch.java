@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.context.event.EventListener;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeadershipAcquired;
@@ -155,8 +157,13 @@ public final class CallSearch {
     /** Such a class may check a flag of its own. */
     private static boolean tracksLeadership(Class<?> type) {
         return Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
-                .flatMap(method -> Stream.of(method.getParameterTypes()))
-                .anyMatch(parameter -> parameter == LeadershipAcquired.class || parameter == LeadershipLost.class);
+                .flatMap(method -> Stream.concat(Stream.of(method.getParameterTypes()), eventsOf(method)))
+                .anyMatch(event -> event == LeadershipAcquired.class || event == LeadershipLost.class);
+    }
+
+    private static Stream<Class<?>> eventsOf(Method method) {
+        EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class);
+        return listener == null ? Stream.empty() : Stream.of(listener.classes());
     }
 
     private boolean isApplication(Class<?> type) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import java.util.Date;
 import io.leasehold.spring.internal.leaderonly.Callers.Source;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.Receiver;
@@ -93,14 +94,19 @@ public final class CallerCheck implements SetupCheck {
                                 ? "Add '" + receiver.name() + "' to lease.listeners"
                                 : "Annotate the listener with @LeaderOnly")
                         + ", so that only the leader receives messages. If every instance gets each message, or a standby"
-                        + " may skip the call, let the called method return an Optional instead."));
+                        + " may skip the call, check LeaderLease.isHeld() first, or let the called method return an Optional."));
     }
 
-    /** An unknown source may be a timer. It is known to pass on an item only if the method takes an argument. */
+    /** An unknown source may be a timer. It is known to pass on an item only if the method takes more than a time. */
     public static List<LeaderOnlyMethod> losing(Delivery delivery, List<LeaderOnlyMethod> called) {
         return called.stream()
-                .filter(method -> delivery == Delivery.SHARED || method.method().getParameterCount() > 0)
+                .filter(method -> delivery == Delivery.SHARED || takesItem(method.method()))
                 .toList();
+    }
+
+    private static boolean takesItem(Method method) {
+        return Stream.of(method.getParameterTypes())
+                .anyMatch(type -> type != Date.class && !type.getPackageName().equals("java.time"));
     }
 
     private void checkClient(String name, SetupProblems problems) {

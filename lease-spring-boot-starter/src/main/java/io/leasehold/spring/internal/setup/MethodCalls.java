@@ -1,5 +1,8 @@
 package io.leasehold.spring.internal.setup;
 
+import org.springframework.util.ConcurrentReferenceHashMap.ReferenceType;
+import org.springframework.util.ConcurrentReferenceHashMap;
+import java.util.Map;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodType;
@@ -29,7 +32,10 @@ import org.springframework.util.ReflectionUtils;
 public final class MethodCalls {
     private static final Logger LOG = LoggerFactory.getLogger(MethodCalls.class);
 
-    /** What the caller does with a method. */
+    /** The searches of many listeners pass the same methods. */
+ private static final Map<Method, List<Call>> READ = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
+
+ /** What the caller does with a method. */
     public enum Use {
         /** Calls it, and uses its result. */
         RESULT,
@@ -46,6 +52,10 @@ public final class MethodCalls {
 
     /** The calls in a method's own body, in the order of the code and without constructors. */
     public static List<Call> in(Method method) {
+        return READ.computeIfAbsent(method, MethodCalls::read);
+    }
+
+    private static List<Call> read(Method method) {
         Class<?> type = method.getDeclaringClass();
         try (InputStream code = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
             if (code == null) {
@@ -53,7 +63,7 @@ public final class MethodCalls {
             }
             Body body = new Body(type.getClassLoader());
             new ClassReader(code).accept(body.of(method), ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-            return body.calls;
+            return List.copyOf(body.calls);
         } catch (IOException | RuntimeException | LinkageError e) {
             LOG.debug("Can't read the calls of {}", method, e);
             return List.of();

@@ -1,5 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import org.springframework.context.event.EventListener;
+import io.leasehold.spring.LeadershipAcquired;
+import java.util.concurrent.atomic.AtomicBoolean;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
@@ -103,7 +106,7 @@ class CallerCheckTest {
 
     @Test
     void aListenerThatLosesNoCallIsAccepted() {
-        assertThat(problemsWith(Healthy.class, CallsItself.class)).isEmpty();
+        assertThat(problemsWith(Healthy.class, CallsItself.class, KeepsAFlag.class)).isEmpty();
     }
 
     @EnableRabbit
@@ -253,12 +256,18 @@ class CallerCheckTest {
 
     record OwnCopies(LeaderOnlyService service) {
         @Bean
+        static Queue autoDelete() {
+            return QueueBuilder.nonDurable("news.node-2").autoDelete().build();
+        }
+
+        @Bean
         static Queue exclusive() {
             return QueueBuilder.nonDurable("news").exclusive().build();
         }
 
         @RabbitListener(queues = "news")
-        @RabbitListener(queues = "news.${HOSTNAME}")
+@RabbitListener(queues = "news.node-2")
+@RabbitListener(queues = "news.${HOSTNAME}")
         @KafkaListener(topics = "news", groupId = "shop-#{T(java.util.UUID).randomUUID()}")
         @KafkaListener(groupId = "shop", topicPartitions = @TopicPartition(topic = "news", partitions = "0"))
         @JmsListener(destination = "news", containerFactory = "topics")
@@ -297,6 +306,22 @@ class CallerCheckTest {
         @RabbitListener(queues = "orders", autoStartup = "false")
         void startedByTheApplication(String order) {
             service.store(order);
+        }
+    }
+
+    record KeepsAFlag(LeaderOnlyService service) {
+        private static final AtomicBoolean LEADS = new AtomicBoolean();
+
+        @EventListener(LeadershipAcquired.class)
+        void acquired() {
+            LEADS.set(true);
+        }
+
+        @RabbitListener(queues = "orders")
+        void receive(String order) {
+            if (LEADS.get()) {
+                service.store(order);
+            }
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import org.springframework.test.web.servlet.MvcResult;
+import java.util.concurrent.Callable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -72,6 +74,29 @@ class CallersTest {
                 .andReturn()
                 .getResponse()
                 .getStatus();
+    }
+
+    @Test
+    void aRequestThatContinuesOnAnotherThreadFailsToo() throws Exception {
+        try (Replica replica = start()) {
+            MvcResult result = MockMvcBuilders.standaloneSetup(new Deferring(replica.context().getBean(LeaderOnlyService.class)))
+                    .build()
+                    .perform(MockMvcRequestBuilders.post("/orders"))
+                    .andReturn();
+
+            assertThat(result.getAsyncResult(60_000)).isInstanceOf(NotHolderException.class);
+        }
+    }
+
+    @RestController
+    record Deferring(LeaderOnlyService service) {
+        @PostMapping("/orders")
+        Callable<String> post() {
+            return () -> {
+                service.call(() -> {});
+                return "done";
+            };
+        }
     }
 
     @Test
