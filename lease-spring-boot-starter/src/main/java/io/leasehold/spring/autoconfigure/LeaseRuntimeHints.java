@@ -73,17 +73,6 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.boot.mongodb.autoconfigure.MongoProperties",
             "org.springframework.data.redis.listener.RedisMessageListenerContainer");
 
-    /** The private fields that keep a hand-over from losing messages, keyed by their declaring type. */
-    private static final Map<String, List<String>> LISTENER_FIELDS = Map.of(
-            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer",
-            List.of("template", "readOptions"),
-            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer$TaskSubscription",
-            List.of("task"),
-            "org.springframework.data.redis.stream.StreamPollTask",
-            List.of("readFunction"),
-            "org.springframework.jms.listener.AbstractPollingMessageListenerContainer",
-            List.of("transactionManager"));
-
     private static final List<String> HEALTH_PROXIES = List.of(
             "org.springframework.boot.actuate.health.HealthEndpointGroup",
             "org.springframework.boot.actuate.health.HealthEndpointGroups",
@@ -133,8 +122,10 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "org.springframework.integration.context.IntegrationObjectSupport",
                 type -> type.withField("taskScheduler"));
-        LISTENER_FIELDS.forEach((name, fields) ->
-                reflection.registerTypeIfPresent(loader, name, type -> fields.forEach(type::withField)));
+        reflection.registerTypeIfPresent(
+                loader,
+                "org.springframework.jms.listener.AbstractPollingMessageListenerContainer",
+                type -> type.withField("transactionManager"));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

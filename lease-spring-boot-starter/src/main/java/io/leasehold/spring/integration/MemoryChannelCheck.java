@@ -1,6 +1,5 @@
 package io.leasehold.spring.integration;
 
-import java.util.Map;
 import static io.leasehold.spring.integration.SharedMarks.field;
 
 import io.leasehold.spring.integration.FlowSources.Source;
@@ -14,6 +13,7 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.core.NativeDetector;
@@ -91,7 +91,9 @@ final class MemoryChannelCheck implements SetupCheck {
         Object owner =
                 endpoint instanceof SourcePollingChannelAdapter poller ? InboundEndpoint.sourceOf(poller) : endpoint;
         Object container = FlowSources.containerOf(endpoint);
-        return endpoint instanceof MessagingGatewaySupport || Boolean.TRUE.equals(field(endpoint, "manualAcks")) || Stream.of(
+        return endpoint instanceof MessagingGatewaySupport
+                || Boolean.TRUE.equals(field(endpoint, "manualAcks"))
+                || Stream.of(
                                 field(owner, "ackMode"),
                                 field(container, "acknowledgeMode"),
                                 field(container, "containerProperties.ackMode"))

@@ -1,9 +1,9 @@
 package io.leasehold.spring.integration;
 
-import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.health.HealthTracker;
 import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
+import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
 import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
@@ -28,7 +28,7 @@ import org.springframework.util.ReflectionUtils;
  */
 final class PubSubEndpoint extends InboundEndpoint {
     private final PubSubInboundChannelAdapter adapter;
- private final EndpointGroup group;
+    private final EndpointGroup group;
     private final boolean seesSubscriber;
     private final Subscription subscription;
     private final @Nullable Runnable subscribeAgain;
@@ -69,9 +69,9 @@ final class PubSubEndpoint extends InboundEndpoint {
             return super.send(channel, message, timeout);
         } finally {
             endCall.run();
- if (adapter.getAckMode() == AckMode.MANUAL) {
- subscription.growIfIdle();
- }
+            if (adapter.getAckMode() == AckMode.MANUAL) {
+                subscription.growIfIdle();
+            }
         }
     }
 

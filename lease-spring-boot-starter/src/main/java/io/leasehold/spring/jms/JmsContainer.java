@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.framework.Advised;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
@@ -43,7 +42,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
 
     @Override
     public void check(SetupProblems problems) {
-        JmsAcknowledgements.checkGuarded(name(), container, problems);
+        JmsAcknowledgements.check(name(), container, problems);
     }
 
     /** Doesn't detect a container that gives up reconnecting, because that looks like a stop by the application. */
@@ -94,9 +93,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
         container.setAutoStartup(false);
         Object listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
-            Object guarded = guarded(listener);
-            JmsAcknowledgements.takeOver(container, (Advised) guarded);
-            container.setMessageListener(guarded);
+            container.setMessageListener(guarded(listener));
             if (container instanceof SimpleMessageListenerContainer) {
                 LOG.warn(
                         "Listener {} uses a SimpleMessageListenerContainer, which keeps its consumer open while"

@@ -3,7 +3,7 @@
  *
  * <p>A message that is refused without the lease is delivered again if the session is transacted, which is the default
  * of Spring Boot, or if the client acknowledges it. The broker counts the attempt. Automatic acknowledgement
- * outside a transaction is replaced with the client's, or fails the start, unless the source keeps no messages.
+ * outside a transaction fails the start, unless the source keeps no messages.
  *
  * <p>An idle container notices a stop only after its receive timeout, one second by default. A hand-over waits for
  * that.

@@ -27,7 +27,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     private final ThrowingConsumer<? super List<T>> handler;
     private final LeaseRuntime runtime;
     private final int maxSize;
- private final BatchQueue queue;
+    private final BatchQueue queue;
     private final BatchSplitter splitter;
 
     /** Whether the latest failed batch or part had bad data, and a stop could afford its parts. */
@@ -47,17 +47,17 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         this.handler = handler;
         this.runtime = LeaseRuntime.of(owner.context());
         this.maxSize = maxSize;
- this.queue = new BatchQueue(maxSize, this, runtime);
+        this.queue = new BatchQueue(maxSize, this, runtime);
         this.splitter = splitter;
     }
 
     @Override
- int batchSize() {
- return maxSize;
- }
+    int batchSize() {
+        return maxSize;
+    }
 
- @Override
- void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
+    @Override
+    void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
         queue.add(delivery);
     }
 

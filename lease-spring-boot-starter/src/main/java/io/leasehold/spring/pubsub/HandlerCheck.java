@@ -1,11 +1,11 @@
 package io.leasehold.spring.pubsub;
 
-import java.util.ArrayList;
 import io.leasehold.spring.internal.setup.MethodCalls;
 import io.leasehold.spring.internal.setup.MethodCalls.Call;
 import io.leasehold.spring.internal.setup.MethodCalls.Use;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -41,8 +41,8 @@ final class HandlerCheck {
     private final String application;
 
     private HandlerCheck(ApplicationContext context, String application) {
- this.context = context;
- this.application = application;
+        this.context = context;
+        this.application = application;
     }
 
     static void check(Object handler, String container, ApplicationContext context) {
@@ -110,7 +110,8 @@ final class HandlerCheck {
         List<Call> all = new ArrayList<>(MethodCalls.in(method));
         for (int index = all.size() - 1; index > 0; index--) {
             Call function = all.get(index - 1);
-            if (function.use() == Use.FUNCTION && all.get(index).method().getName().equals("forEach")) {
+            if (function.use() == Use.FUNCTION
+                    && all.get(index).method().getName().equals("forEach")) {
                 all.set(index, new Call(function.owner(), function.method(), Use.STATEMENT));
             }
         }
@@ -149,7 +150,8 @@ final class HandlerCheck {
         Class<?> type = call.method().getReturnType();
         // Netty's futures return themselves after they have waited.
         return (Future.class.isAssignableFrom(type) || CompletionStage.class.isAssignableFrom(type))
-                && !(call.owner().isAssignableFrom(type) && call.method().getName().matches("(sync|await).*"));
+                && !(call.owner().isAssignableFrom(type)
+                        && call.method().getName().matches("(sync|await).*"));
     }
 
     private static boolean isSubscription(Call call) {
@@ -163,7 +165,8 @@ final class HandlerCheck {
 
     /** The annotation has an effect only with {@code @EnableAsync}, and only on a call from outside the bean. */
     private boolean isAsync(Call call, Class<?> caller) {
-        if (call.owner() == caller || !context.containsLocalBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
+        if (call.owner() == caller
+                || !context.containsLocalBean(TaskManagementConfigUtils.ASYNC_ANNOTATION_PROCESSOR_BEAN_NAME)
                 || !(context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans)) {
             return false;
         }

@@ -4,13 +4,11 @@ import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +41,7 @@ final class KeyOrder {
 
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private volatile @Nullable Boolean ordered;
-    
+
     private long retriesFromNs;
 
     KeyOrder(LeaseRuntime runtime) {
@@ -157,6 +155,6 @@ final class KeyOrder {
 
     /** Ends the retries. */
     void close() {
- closed.complete(true);
+        closed.complete(true);
     }
 }

@@ -126,10 +126,10 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     int batchSize() {
- return 1;
- }
+        return 1;
+    }
 
- private @Nullable Subscriber addSubscriber() {
+    private @Nullable Subscriber addSubscriber() {
         Subscriber added = template.subscribe(subscriptionName, this::receive);
         // A test's mock of the template may return null.
         if (added != null) {

@@ -28,7 +28,8 @@ final class RabbitReceivers extends BrokerReceivers {
     private Delivery ofQueue(String name) {
         boolean isCopy = declaredQueues()
                 .filter(queue -> queue.getName().equals(name))
-                .anyMatch(queue -> queue.isExclusive() || queue.isAutoDelete()
+                .anyMatch(queue -> queue.isExclusive()
+                        || queue.isAutoDelete()
                         || "stream".equals(queue.getArguments().get("x-queue-type")));
         return isCopy ? Delivery.OWN_COPY : byName(name);
     }

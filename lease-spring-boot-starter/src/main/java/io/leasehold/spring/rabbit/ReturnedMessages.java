@@ -1,6 +1,7 @@
 package io.leasehold.spring.rabbit;
 
 import com.rabbitmq.client.Channel;
+import io.leasehold.NotHolderException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -8,13 +9,13 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 
 /**
- * Ends the retries of a message that has gone back to its queue with its closed channel. It returns normally, because
- * an exception would cause further retries, and then run the recoverer. The container can't acknowledge the message on
- * that channel.
+ * Refuses the retries of a message that has gone back to its queue with its closed channel. A normal return would spare the
+ * recoverer, but the application's interceptors would take it for a success.
  */
 record ReturnedMessages(String listener, AbstractMessageListenerContainer container, RabbitQueues queues)
         implements MethodInterceptor {
@@ -28,7 +29,8 @@ record ReturnedMessages(String listener, AbstractMessageListenerContainer contai
                 && !container.isActive()
                 && !channel.isOpen()
                 && isRequeued(call.getArguments()[0])) {
-            return null;
+            throw new ImmediateRequeueAmqpException(
+                    new NotHolderException("Listener " + listener + " has returned this message to its queue"));
         }
         return call.proceed();
     }

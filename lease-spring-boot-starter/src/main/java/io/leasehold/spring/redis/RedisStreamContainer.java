@@ -2,13 +2,10 @@ package io.leasehold.spring.redis;
 
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
-import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.setup.SetupCheck;
 import io.leasehold.spring.internal.setup.SetupProblems;
-import io.leasehold.spring.internal.work.LeaderContext;
-import io.leasehold.spring.internal.work.MessageCounts;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,35 +64,10 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         return container.isDisconnected(runtime.nowNs(), lease().settings().ttl());
     }
 
-    /** The open read is repeated if the connection returns, and without a group its refused entries are lost. */
+    /** The open read is repeated if the connection returns, and Redis doesn't deliver its refused entries again. */
     @Override
     public boolean guardsAllWork() {
         return false;
-    }
-
-    /** The same on every instance. */
-    String consumerName() {
-        return "leasehold:" + lease().settings().name() + ":" + name();
-    }
-
-    long nowNs() {
-        return runtime.nowNs();
-    }
-
-    /** Handles an admitted entry that can be delivered again. It is refused if it fails while its term is ending. */
-    void finishOrRefuse(Runnable listener, Runnable whenFinished) {
-        MessageCounts counts = ContainerAdapter.countsOf(this);
-        try {
-            listener.run();
-            LeaderContext.current().requireComplete();
-        } catch (Throwable failure) {
-            refuseIfTermEnded(failure);
-            counts.countFailed();
-            whenFinished.run();
-            throw failure;
-        }
-        counts.countHandled();
-        whenFinished.run();
     }
 
     void warnOfTimeouts() {
@@ -181,7 +153,7 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         public void check(SetupProblems problems) {
             problems.add(new LeaseConfigurationException(
                     "The Redis Streams container '" + name() + "' follows a lease, but has no guard. It could handle"
-                            + " entries beside the next leader, and leave others pending for good.",
+                            + " entries beside the next leader.",
                     "Declare GuardedStreamMessageListenerContainer.of(container) as the bean, and subscribe through"
                             + " that."));
         }

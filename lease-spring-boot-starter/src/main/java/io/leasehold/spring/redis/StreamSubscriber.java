@@ -4,9 +4,7 @@ import io.leasehold.internal.Causes;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.dao.QueryTimeoutException;
-import org.springframework.data.redis.connection.stream.ByteRecord;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.ConsumerStreamReadRequest;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequestBuilder;
@@ -16,25 +14,18 @@ final class StreamSubscriber {
     private final Object listener;
     private final FailedReads failedReads = new FailedReads();
     private final Supplier<@Nullable RedisStreamContainer> guard;
-    private final @Nullable GroupReader reader;
     private final AtomicBoolean timedOut = new AtomicBoolean();
     private volatile @Nullable String failure;
     private volatile boolean endedByTimeout;
 
     /** @param guard returns null unless the container runs and follows a lease */
-    StreamSubscriber(Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
+    StreamSubscriber(Object listener, Supplier<@Nullable RedisStreamContainer> guard) {
         this.listener = listener;
-        this.reader = reader;
         this.guard = guard;
     }
 
     Object listener() {
         return listener;
-    }
-
-    @Nullable
-    GroupReader reader() {
-        return reader;
     }
 
     @Nullable
@@ -64,9 +55,6 @@ final class StreamSubscriber {
         failure = null;
         endedByTimeout = false;
         forgetErrors();
-        if (reader != null) {
-            reader.reset();
-        }
     }
 
     void forgetErrors() {
@@ -89,16 +77,6 @@ final class StreamSubscriber {
         }
     }
 
-    /** An error can end the subscription in the middle of a read. An entry that can't be converted is finished too. */
-    private void settleBefore(Throwable error) {
-        if (reader != null) {
-            if (error instanceof ConversionFailedException failed && failed.getValue() instanceof ByteRecord entry) {
-                reader.finished(entry.getId());
-            }
-            reader.trySettle();
-        }
-    }
-
     /**
      * Returns a copy of the request that records the error that cancels it. A subscription doesn't expose that error.
      */
@@ -111,7 +89,6 @@ final class StreamSubscriber {
             copy = copy.errorHandler(request.getErrorHandler());
         }
         return copy.cancelOnError(error -> {
-                    settleBefore(error);
                     boolean cancels = request.getCancelSubscriptionOnError().test(error);
                     if (cancels) {
                         failed(error);

@@ -1,21 +1,19 @@
 package io.leasehold.spring.integration;
 
-import org.springframework.integration.annotation.ServiceActivator;
-import org.springframework.messaging.Message;
-import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
-import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
+import com.google.cloud.spring.pubsub.support.BasicAcknowledgeablePubsubMessage;
+import com.google.cloud.spring.pubsub.support.GcpPubSubHeaders;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.PubSubServer.Limits;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
@@ -23,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.integration.annotation.ServiceActivator;
+import org.springframework.messaging.Message;
 
 /** The automatic prefetch limit, with the real client against {@link PubSubServer}. */
 @NullMarked
@@ -115,7 +115,9 @@ class PubSubPrefetchTest {
         try (MessagingInstance leader = start(PubSubSetUp.CONTAINER, SUBSCRIBER + "executor-threads=32")) {
             await().until(() -> leader.work().begun.get() == 32 && prefetch() == 80);
 
- assertThat(server.limits()).as("room for large messages").allMatch(limits -> limits.bytes() >= limits.messages() * 150_000);
+            assertThat(server.limits())
+                    .as("room for large messages")
+                    .allMatch(limits -> limits.bytes() >= limits.messages() * 150_000);
         }
     }
 

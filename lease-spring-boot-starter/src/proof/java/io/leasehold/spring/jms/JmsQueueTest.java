@@ -1,6 +1,7 @@
 package io.leasehold.spring.jms;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Lease;
@@ -45,26 +46,9 @@ class JmsQueueTest extends ListenerContract {
     }
 
     @Test
-    void aRefusedMessageComesAgainDespiteAutomaticAcknowledgement(CapturedOutput output) {
-        aRefusedMessageComesAgain(output, "spring.jms.listener.session.transacted=false");
-    }
-
-    @Test
-    void automaticAcknowledgementStillDropsAFailedMessage() {
-        ListeningReplica leader = start(
-                (lease, text) -> {
-                    if (text.equals("bad")) {
-                        throw new IllegalStateException("fails");
-                    }
-                },
-                "spring.jms.listener.session.transacted=false",
-                "spring.jms.listener.min-concurrency=1",
-                "spring.jms.listener.max-concurrency=1");
-        publish("bad");
-        publish("good");
-
-        await().until(() -> leader.received().done().contains("good"));
-        assertThat(leader.received().begun()).hasSize(2);
+    void automaticAcknowledgementIsRefused() {
+        assertThatThrownBy(() -> start((lease, text) -> {}, "spring.jms.listener.session.transacted=false"))
+                .hasStackTraceContaining("has no transacted session");
     }
 
     @ParameterizedTest

@@ -72,8 +72,8 @@ class OrderingOnEmulatorCheck {
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
                 // The call and its retry fail, and before them the batch.
- if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
- shop.clock.skip(KeyOrder.RETRY_TIME);
+                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
+                    shop.clock.skip(KeyOrder.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
             });
@@ -87,16 +87,19 @@ class OrderingOnEmulatorCheck {
     void badMessagesHoldUpTheirKeysOnlyUntilTheyReturn() {
         try (Shop shop = new Shop(true, false)) {
             AtomicInteger failures = new AtomicInteger();
- shop.publish("a", 0, 20);
+            shop.publish("a", 0, 20);
             shop.start(false, text -> {
                 if (text.endsWith("2")) {
- shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
+                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
             await().until(() -> shop.stored.size() == 18);
 
-            assertThat(shop.stored).isEqualTo(texts("a", 0, 20).stream().filter(text -> !text.endsWith("2")).toList());
+            assertThat(shop.stored)
+                    .isEqualTo(texts("a", 0, 20).stream()
+                            .filter(text -> !text.endsWith("2"))
+                            .toList());
         }
     }
 

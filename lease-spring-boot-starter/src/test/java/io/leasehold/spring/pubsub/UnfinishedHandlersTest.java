@@ -1,6 +1,5 @@
 package io.leasehold.spring.pubsub;
 
-import io.netty.util.concurrent.ImmediateEventExecutor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Named.named;
@@ -11,6 +10,7 @@ import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -83,16 +83,24 @@ class UnfinishedHandlersTest {
                             orders.save(text);
                             orders.saveLazily(text);
                         })),
-                refused("forEach", NEVER, ".block()", (t, orders) -> of(t, text -> List.of(text).forEach(orders::saveLazily))),
-   refused("a class", NEVER, ".block()", (t, orders) -> of(t, new PubSubListenerContainer.Handler<>() {
-       private static final long serialVersionUID = 1L;
+                refused(
+                        "forEach",
+                        NEVER,
+                        ".block()",
+                        (t, orders) -> of(t, text -> List.of(text).forEach(orders::saveLazily))),
+                refused(
+                        "a class",
+                        NEVER,
+                        ".block()",
+                        (t, orders) -> of(t, new PubSubListenerContainer.Handler<>() {
+                            private static final long serialVersionUID = 1L;
 
-       @Override
-       public void acceptWithException(String text) {
-           orders.saveLazily(text);
-       }
-   })),
-   refused("in a service", NEVER, ".block()", (t, orders) -> of(t, orders::forgetToBlock)),
+                            @Override
+                            public void acceptWithException(String text) {
+                                orders.saveLazily(text);
+                            }
+                        })),
+                refused("in a service", NEVER, ".block()", (t, orders) -> of(t, orders::forgetToBlock)),
                 refused(
                         "subscribe",
                         EARLY,
@@ -148,9 +156,15 @@ class UnfinishedHandlersTest {
                             published.join();
                         })),
                 accepted("a bean's own @Async method", (t, orders) -> of(t, orders::saveThroughOwnAsyncMethod)),
- accepted("the future of a notification", (t, orders) -> of(t, orders::saveAndNotify)),
- accepted("a future of Netty", (t, orders) -> of(t, text -> ImmediateEventExecutor.INSTANCE.submit(() -> orders.save(text)).sync())),
- accepted("a result as JPA's", (t, orders) -> of(t, orders::save)),
+                accepted("the future of a notification", (t, orders) -> of(t, orders::saveAndNotify)),
+                accepted(
+                        "a future of Netty",
+                        (t, orders) -> of(
+                                t,
+                                text -> ImmediateEventExecutor.INSTANCE
+                                        .submit(() -> orders.save(text))
+                                        .sync())),
+                accepted("a result as JPA's", (t, orders) -> of(t, orders::save)),
                 accepted(
                         "save, then notify",
                         (t, orders) -> of(t, text -> {

@@ -1,7 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.context.event.EventListener;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeadershipAcquired;
@@ -18,6 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 

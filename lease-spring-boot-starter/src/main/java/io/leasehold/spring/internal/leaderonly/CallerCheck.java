@@ -1,6 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import java.util.Date;
 import io.leasehold.spring.internal.leaderonly.Callers.Source;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.Receiver;
@@ -9,6 +8,7 @@ import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Date;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,15 +86,18 @@ public final class CallerCheck implements SetupCheck {
                 .filter(method ->
                         method.isListener() || ListenerAnnotations.isCalledByListenerOf(method.type(), method.method()))
                 .toList();
-        problems.add(new LeaseConfigurationException(
-                (listeners.isEmpty() ? "The source '" + receiver.name() + "'" : "The listener " + namesOf(listeners))
-                        + " runs on every instance, and calls the @LeaderOnly method " + namesOf(called)
-                        + ". A standby would take messages that it can't handle, and lose them.",
-                (listeners.isEmpty()
-                                ? "Add '" + receiver.name() + "' to lease.listeners"
-                                : "Annotate the listener with @LeaderOnly")
-                        + ", so that only the leader receives messages. If every instance gets each message, or a standby"
-                        + " may skip the call, check LeaderLease.isHeld() first, or let the called method return an Optional."));
+        problems.add(
+                new LeaseConfigurationException(
+                        (listeners.isEmpty()
+                                        ? "The source '" + receiver.name() + "'"
+                                        : "The listener " + namesOf(listeners))
+                                + " runs on every instance, and calls the @LeaderOnly method " + namesOf(called)
+                                + ". A standby would take messages that it can't handle, and lose them.",
+                        (listeners.isEmpty()
+                                        ? "Add '" + receiver.name() + "' to lease.listeners"
+                                        : "Annotate the listener with @LeaderOnly")
+                                + ", so that only the leader receives messages. If every instance gets each message, or a standby"
+                                + " may skip the call, check LeaderLease.isHeld() first, or let the called method return an Optional."));
     }
 
     /** An unknown source may be a timer. It is known to pass on an item only if the method takes more than a time. */

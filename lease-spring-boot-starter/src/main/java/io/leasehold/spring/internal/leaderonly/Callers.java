@@ -20,7 +20,7 @@ final class Callers {
     private static final List<String> REQUESTS = List.of(
             "jakarta.servlet.http.HttpServlet",
             "org.springframework.web.context.request.async.",
-"org.springframework.web.filter.",
+            "org.springframework.web.filter.",
             "org.springframework.web.reactive.function.server.",
             "org.springframework.web.reactive.result.",
             "reactor.netty.http.server.");

@@ -1,8 +1,5 @@
 package io.leasehold.spring.internal.setup;
 
-import org.springframework.util.ConcurrentReferenceHashMap.ReferenceType;
-import org.springframework.util.ConcurrentReferenceHashMap;
-import java.util.Map;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodType;
@@ -10,6 +7,7 @@ import java.lang.invoke.SerializedLambda;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +21,8 @@ import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 import org.springframework.core.NativeDetector;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ConcurrentReferenceHashMap;
+import org.springframework.util.ConcurrentReferenceHashMap.ReferenceType;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -33,9 +33,9 @@ public final class MethodCalls {
     private static final Logger LOG = LoggerFactory.getLogger(MethodCalls.class);
 
     /** The searches of many listeners pass the same methods. */
- private static final Map<Method, List<Call>> READ = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
+    private static final Map<Method, List<Call>> READ = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
 
- /** What the caller does with a method. */
+    /** What the caller does with a method. */
     public enum Use {
         /** Calls it, and uses its result. */
         RESULT,

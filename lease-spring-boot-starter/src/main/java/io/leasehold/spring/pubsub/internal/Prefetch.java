@@ -28,7 +28,7 @@ final class Prefetch implements FlowControls.Choice {
     private boolean automatic;
     private long limit;
     private long step;
- private long spareBytes;
+    private long spareBytes;
     private long wanted;
     private long running;
     private long finished;

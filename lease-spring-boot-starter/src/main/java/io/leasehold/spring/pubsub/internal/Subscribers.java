@@ -47,8 +47,8 @@ final class Subscribers extends ApiService.Listener {
         all.add(subscriber);
         subscriber.addListener(this, Runnable::run);
         // An adapter may have stopped it before the listener was added.
- State state = subscriber.state();
- if (stopped || state == State.STOPPING || state == State.TERMINATED || state == State.FAILED) {
+        State state = subscriber.state();
+        if (stopped || state == State.STOPPING || state == State.TERMINATED || state == State.FAILED) {
             stop();
         }
         measure(unchanged -> {});

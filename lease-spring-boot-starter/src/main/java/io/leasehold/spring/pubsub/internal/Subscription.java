@@ -1,6 +1,5 @@
 package io.leasehold.spring.pubsub.internal;
 
-import java.util.concurrent.Future;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.PubsubMessage;
@@ -12,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -83,7 +83,8 @@ public final class Subscription {
      */
     public void beforeSubscribe(String name, int batchSize, @Nullable Runnable subscribeAgain) {
         if (subscribers.retire()) {
-            Prefetch prefetch = new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime(), batchSize);
+            Prefetch prefetch =
+                    new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime(), batchSize);
             subscribers = new Subscribers(
                     name, factories.get(), prefetch, Objects.requireNonNullElse(subscribeAgain, () -> {}));
             subscribers.limitNext();
@@ -121,8 +122,8 @@ public final class Subscription {
     public void growIfIdle() {
         Subscribers current = subscribers;
         current.measure(growing -> {
-            Future<?> unused = runtime.runAfter(
-                    IDLE.toNanos(), () -> current.measure(prefetch -> prefetch.growIfIdleFor(IDLE)));
+            Future<?> unused =
+                    runtime.runAfter(IDLE.toNanos(), () -> current.measure(prefetch -> prefetch.growIfIdleFor(IDLE)));
         });
     }
 

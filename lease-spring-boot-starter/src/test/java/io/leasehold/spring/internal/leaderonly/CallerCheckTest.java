@@ -1,8 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import org.springframework.context.event.EventListener;
-import io.leasehold.spring.LeadershipAcquired;
-import java.util.concurrent.atomic.AtomicBoolean;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
@@ -13,6 +10,7 @@ import io.awspring.cloud.sqs.config.SqsMessageListenerContainerFactory;
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.SetupOutcome;
@@ -20,6 +18,7 @@ import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,6 +34,7 @@ import org.springframework.amqp.rabbit.listener.adapter.MessageListenerAdapter;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -106,7 +106,8 @@ class CallerCheckTest {
 
     @Test
     void aListenerThatLosesNoCallIsAccepted() {
-        assertThat(problemsWith(Healthy.class, CallsItself.class, KeepsAFlag.class)).isEmpty();
+        assertThat(problemsWith(Healthy.class, CallsItself.class, KeepsAFlag.class))
+                .isEmpty();
     }
 
     @EnableRabbit
@@ -266,8 +267,8 @@ class CallerCheckTest {
         }
 
         @RabbitListener(queues = "news")
-@RabbitListener(queues = "news.node-2")
-@RabbitListener(queues = "news.${HOSTNAME}")
+        @RabbitListener(queues = "news.node-2")
+        @RabbitListener(queues = "news.${HOSTNAME}")
         @KafkaListener(topics = "news", groupId = "shop-#{T(java.util.UUID).randomUUID()}")
         @KafkaListener(groupId = "shop", topicPartitions = @TopicPartition(topic = "news", partitions = "0"))
         @JmsListener(destination = "news", containerFactory = "topics")

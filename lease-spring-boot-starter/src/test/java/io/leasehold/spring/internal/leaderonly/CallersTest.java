@@ -1,7 +1,5 @@
 package io.leasehold.spring.internal.leaderonly;
 
-import org.springframework.test.web.servlet.MvcResult;
-import java.util.concurrent.Callable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,6 +16,7 @@ import jakarta.annotation.PostConstruct;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +36,7 @@ import org.springframework.scheduling.annotation.AsyncConfigurer;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.test.web.servlet.MvcResult;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -79,7 +79,8 @@ class CallersTest {
     @Test
     void aRequestThatContinuesOnAnotherThreadFailsToo() throws Exception {
         try (Replica replica = start()) {
-            MvcResult result = MockMvcBuilders.standaloneSetup(new Deferring(replica.context().getBean(LeaderOnlyService.class)))
+            MvcResult result = MockMvcBuilders.standaloneSetup(
+                            new Deferring(replica.context().getBean(LeaderOnlyService.class)))
                     .build()
                     .perform(MockMvcRequestBuilders.post("/orders"))
                     .andReturn();

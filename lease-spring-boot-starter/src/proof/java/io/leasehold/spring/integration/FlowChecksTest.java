@@ -1,13 +1,9 @@
 package io.leasehold.spring.integration;
 
-import static org.mockito.Mockito.RETURNS_MOCKS;
-import org.springframework.integration.mqtt.inbound.MqttPahoMessageDrivenChannelAdapter;
-import org.springframework.integration.mqtt.core.MqttPahoClientFactory;
-import org.springframework.data.redis.support.collections.RedisList;
-import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.RETURNS_MOCKS;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
@@ -26,6 +22,7 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
@@ -47,6 +44,7 @@ import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.support.collections.RedisList;
 import org.springframework.integration.StaticMessageHeaderAccessor;
 import org.springframework.integration.amqp.inbound.AmqpInboundChannelAdapter;
 import org.springframework.integration.annotation.ServiceActivator;
@@ -60,6 +58,8 @@ import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
 import org.springframework.integration.kafka.inbound.KafkaMessageDrivenChannelAdapter;
+import org.springframework.integration.mqtt.core.MqttPahoClientFactory;
+import org.springframework.integration.mqtt.inbound.MqttPahoMessageDrivenChannelAdapter;
 import org.springframework.integration.scheduling.PollerMetadata;
 import org.springframework.integration.store.ChannelMessageStore;
 import org.springframework.integration.store.MessageGroupQueue;
@@ -157,8 +157,8 @@ class FlowChecksTest {
         MessageChannel persistent = new QueueChannel(new MessageGroupQueue(mock(ChannelMessageStore.class), "orders"));
 
         assertAccepted(with(subscription("orders"), persistent, Activator.class));
- RedisList<Message<?>> list = mock();
- assertAccepted(with(subscription("orders"), new QueueChannel(list), Activator.class));
+        RedisList<Message<?>> list = mock();
+        assertAccepted(with(subscription("orders"), new QueueChannel(list), Activator.class));
         assertAccepted(with(subscription("orders"), new PublishSubscribeChannel(), Activator.class)
                 .withBean(SideBranch.class));
         assertAccepted(with(subscription("orders"), new DirectChannel(), FlowWithSideBranch.class));
@@ -177,16 +177,20 @@ class FlowChecksTest {
 
     @ParameterizedTest
     @CsvSource({"1, false, 1", "1, true, 0", "0, false, 0"})
+    @SuppressWarnings("removal")
     void aChannelInMemoryBehindMqttIsRefusedOnlyIfItLosesAKeptMessage(int quality, boolean manual, int problems) {
         MqttPahoClientFactory clients = mock(MqttPahoClientFactory.class, RETURNS_MOCKS);
         var adapter = new MqttPahoMessageDrivenChannelAdapter("tcp://mqtt.invalid", "shop", clients, "orders");
         adapter.setQos(quality);
         adapter.setManualAcks(manual);
 
-        assertThat(SetupOutcome.problemsOf(with(adapter, new QueueChannel(), Activator.class))).hasSize(problems);
+        assertThat(SetupOutcome.problemsOf(with(adapter, new QueueChannel(), Activator.class)))
+                .hasSize(problems);
     }
 
-    @ParameterizedTest @ValueSource(classes = {CallingFlow.class, NamingFlow.class, CallingActivator.class}) void anAdapterOnEveryInstanceIsRefusedUntilItIsSelected(Class<?> handler) {
+    @ParameterizedTest
+    @ValueSource(classes = {CallingFlow.class, NamingFlow.class, CallingActivator.class})
+    void anAdapterOnEveryInstanceIsRefusedUntilItIsSelected(Class<?> handler) {
         assertRefused(with(subscription("orders"), new DirectChannel(), handler), EVERYWHERE);
         assertAccepted(with(subscription("orders"), new DirectChannel(), handler)
                 .withPropertyValues("lease.listeners=source"));
@@ -203,7 +207,7 @@ class FlowChecksTest {
     void aPollerThatOnlyReadsOrTicksIsAccepted() {
         assertAccepted(polling(""));
         assertAccepted(runner.withBean(Ticking.class));
- assertAccepted(runner.withBean(Purging.class).withBean(PassingTheTime.class));
+        assertAccepted(runner.withBean(Purging.class).withBean(PassingTheTime.class));
     }
 
     private ApplicationContextRunner polling(String update) {
