@@ -135,7 +135,11 @@ class PubSubPrefetchTest {
             leader.work().proceed();
 
             await().until(() -> leader.work().stored.size() == 100);
-            leader.replica().context().getBean(Collector.class).kept.forEach(BasicAcknowledgeablePubsubMessage::ack);
+            leader.replica()
+                    .context()
+                    .getBean(Collector.class)
+                    .kept
+                    .forEach(message -> message.ack().join());
         }
     }
 

@@ -105,6 +105,7 @@ class JmsQueueTest extends ListenerContract {
     private static DefaultMessageListenerContainer container(
             ConnectionFactory connections, String source, MessageListener listener) {
         DefaultMessageListenerContainer container = new DefaultMessageListenerContainer();
+        container.setSessionTransacted(true);
         container.setConnectionFactory(connections);
         container.setDestinationName(source);
         container.setReceiveTimeout(100);

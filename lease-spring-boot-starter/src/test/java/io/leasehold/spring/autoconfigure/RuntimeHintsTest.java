@@ -176,6 +176,7 @@ class RuntimeHintsTest {
     @Test
     void theGuardOfAJmsListenerHasAHint() {
         var container = new DefaultMessageListenerContainer();
+        container.setSessionTransacted(true);
         container.setConnectionFactory(mock(ConnectionFactory.class));
         container.setDestinationName("orders");
         container.setMessageListener(new MessagingMessageListenerAdapter());

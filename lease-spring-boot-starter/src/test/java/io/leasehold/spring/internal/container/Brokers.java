@@ -45,6 +45,7 @@ class Brokers {
     @Bean
     DefaultJmsListenerContainerFactory jmsListenerContainerFactory() {
         var containers = new DefaultJmsListenerContainerFactory();
+        containers.setSessionTransacted(true);
         containers.setConnectionFactory(mock());
         containers.setAutoStartup(false);
         return containers;

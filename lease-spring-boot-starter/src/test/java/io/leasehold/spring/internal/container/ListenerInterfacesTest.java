@@ -43,6 +43,7 @@ class ListenerInterfacesTest {
     @Test
     void aJmsListenerKeepsItsInterfaces() {
         var container = new DefaultMessageListenerContainer();
+        container.setSessionTransacted(true);
         container.setConnectionFactory(mock(jakarta.jms.ConnectionFactory.class));
         container.setDestinationName("orders");
         container.setMessageListener(new org.springframework.jms.listener.adapter.MessageListenerAdapter());

@@ -75,6 +75,7 @@ class RefreshedListenersTest {
         @Bean
         DefaultJmsListenerContainerFactory jmsListenerContainerFactory(ConnectionFactory broker) {
             DefaultJmsListenerContainerFactory factory = new DefaultJmsListenerContainerFactory();
+            factory.setSessionTransacted(true);
             factory.setConnectionFactory(broker);
             return factory;
         }
@@ -119,6 +120,7 @@ class RefreshedListenersTest {
         @RefreshScope
         DefaultMessageListenerContainer orders(ConnectionFactory broker) {
             DefaultMessageListenerContainer container = new DefaultMessageListenerContainer();
+            container.setSessionTransacted(true);
             container.setConnectionFactory(broker);
             container.setDestinationName("orders");
             container.setMessageListener((MessageListener) message -> {});

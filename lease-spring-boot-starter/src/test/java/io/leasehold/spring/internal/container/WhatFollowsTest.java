@@ -204,6 +204,7 @@ class WhatFollowsTest {
         @Bean
         DefaultJmsListenerContainerFactory jmsListenerContainerFactory() {
             DefaultJmsListenerContainerFactory containers = new DefaultJmsListenerContainerFactory();
+            containers.setSessionTransacted(true);
             containers.setConnectionFactory(new ActiveMQConnectionFactory("vm://0"));
             return containers;
         }

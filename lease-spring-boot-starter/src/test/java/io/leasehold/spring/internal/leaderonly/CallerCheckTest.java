@@ -133,6 +133,7 @@ class CallerCheckTest {
         @Bean
         DefaultJmsListenerContainerFactory jmsListenerContainerFactory() {
             DefaultJmsListenerContainerFactory factory = new DefaultJmsListenerContainerFactory();
+            factory.setSessionTransacted(true);
             factory.setConnectionFactory(mock(jakarta.jms.ConnectionFactory.class));
             return factory;
         }
