@@ -23,11 +23,13 @@ final class JmsAcknowledgements {
     /** Refuses a container that acknowledges too early. Ignores any other object. */
     static void check(String listener, Object candidate, SetupProblems problems) {
         if (candidate instanceof AbstractMessageListenerContainer container && acknowledgesEarly(container)) {
-            problems.add(new LeaseConfigurationException(
-                    "The listener '" + listener + "' follows a lease, but its JMS container has no transacted session."
-                            + " A hand-over would lose the messages that it has just received.",
-                    "Set sessionTransacted to true on the container or its factory. The broker then also redelivers"
-                            + " a message whose listener fails."));
+            problems.add(
+                    new LeaseConfigurationException(
+                            "The listener '" + listener
+                                    + "' follows a lease, but its JMS container has no transacted session."
+                                    + " A hand-over would lose the messages that it has just received.",
+                            "Set sessionTransacted to true on the container or its factory. The broker then also redelivers"
+                                    + " a message whose listener fails. If your provider has no transactions, use client acknowledgement."));
         }
     }
 

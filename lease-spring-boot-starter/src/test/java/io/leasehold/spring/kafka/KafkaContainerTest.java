@@ -1,6 +1,7 @@
 package io.leasehold.spring.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
@@ -15,8 +16,6 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -85,22 +84,11 @@ class KafkaContainerTest {
     }
 
     @Test
-    void aRecordIsCommittedWhenTheWorkThatItsListenerBeganHasEnded() {
-        CompletableFuture<Acknowledgment> begun = new CompletableFuture<>();
+    void aListenerThatRepliesLaterIsRefused() {
         ContainerProperties properties = new ContainerProperties(new TopicPartitionOffset("orders", 0));
-        properties.setMessageListener(new AsynchronousListener(begun));
-        try (Replica replica = start(properties)) {
-            Acknowledgment end = begun.join();
-            // By its next poll but one the container has committed whatever it takes for handled.
-            CompletableFuture<Void> polled = new CompletableFuture<>();
-            consumer.schedulePollTask(() -> consumer.schedulePollTask(() -> polled.complete(null)));
-            polled.join();
-            assertThat(replica.listeners().running()).contains("orders");
-            assertThat(consumer.committed(Set.of(PARTITION))).isEmpty();
+        properties.setMessageListener(new AsynchronousListener());
 
-            end.acknowledge();
-            await().until(() -> !consumer.committed(Set.of(PARTITION)).isEmpty());
-        }
+        assertThatThrownBy(() -> start(properties).close()).hasStackTraceContaining("replies asynchronously");
     }
 
     @ParameterizedTest
@@ -153,13 +141,10 @@ class KafkaContainerTest {
     }
 
     /** As the adapter of an annotated method that returns a future. */
-    private record AsynchronousListener(CompletableFuture<Acknowledgment> begun)
-            implements AcknowledgingMessageListener<String, String>, AsyncRepliesAware {
+    private record AsynchronousListener() implements AcknowledgingMessageListener<String, String>, AsyncRepliesAware {
 
         @Override
-        public void onMessage(ConsumerRecord<String, String> received, @Nullable Acknowledgment acknowledgment) {
-            begun.complete(acknowledgment);
-        }
+        public void onMessage(ConsumerRecord<String, String> received, @Nullable Acknowledgment acknowledgment) {}
 
         @Override
         public boolean isAsyncReplies() {

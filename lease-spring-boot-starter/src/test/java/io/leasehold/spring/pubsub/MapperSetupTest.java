@@ -1,12 +1,9 @@
 package io.leasehold.spring.pubsub;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
-import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.never;
-import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
@@ -52,7 +49,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.mockito.ArgumentCaptor;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.actuate.autoconfigure.endpoint.jackson.JacksonEndpointAutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -429,14 +425,13 @@ class MapperSetupTest {
                 context.getBeanFactory()
                         .registerSingleton(name, context.getBeanFactory().initializeBean(container, name));
             }
-            SetupProblems problems = mock();
-            ArgumentCaptor<Runnable> checks = ArgumentCaptor.captor();
+            SetupProblems problems = new SetupProblems();
 
-            context.getBean("leasePubSubPayloadCheck", SetupCheck.class).check(problems);
+            context.getBean("leasePubSubCheck", SetupCheck.class).check(problems);
 
-            verify(problems, times(2)).collect(checks.capture());
-            assertThat(checks.getAllValues())
-                    .allSatisfy(check -> assertThatThrownBy(check::run).hasMessageContaining("@JsonNaming"));
+            assertThat(problems.all())
+                    .hasSize(2)
+                    .allSatisfy(problem -> assertThat(problem).hasMessageContaining("@JsonNaming"));
         });
     }
 

@@ -19,7 +19,6 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 final class Callers {
     private static final List<String> REQUESTS = List.of(
             "jakarta.servlet.http.HttpServlet",
-            "org.springframework.web.context.request.async.",
             "org.springframework.web.filter.",
             "org.springframework.web.reactive.function.server.",
             "org.springframework.web.reactive.result.",

@@ -16,7 +16,6 @@ import jakarta.annotation.PostConstruct;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,7 +35,6 @@ import org.springframework.scheduling.annotation.AsyncConfigurer;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.web.reactive.server.WebTestClient;
-import org.springframework.test.web.servlet.MvcResult;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -74,30 +72,6 @@ class CallersTest {
                 .andReturn()
                 .getResponse()
                 .getStatus();
-    }
-
-    @Test
-    void aRequestThatContinuesOnAnotherThreadFailsToo() throws Exception {
-        try (Replica replica = start()) {
-            MvcResult result = MockMvcBuilders.standaloneSetup(
-                            new Deferring(replica.context().getBean(LeaderOnlyService.class)))
-                    .build()
-                    .perform(MockMvcRequestBuilders.post("/orders"))
-                    .andReturn();
-
-            assertThat(result.getAsyncResult(60_000)).isInstanceOf(NotHolderException.class);
-        }
-    }
-
-    @RestController
-    record Deferring(LeaderOnlyService service) {
-        @PostMapping("/orders")
-        Callable<String> post() {
-            return () -> {
-                service.call(() -> {});
-                return "done";
-            };
-        }
     }
 
     @Test
