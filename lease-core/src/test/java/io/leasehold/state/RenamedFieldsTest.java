@@ -224,7 +224,7 @@ class RenamedFieldsTest {
                 arguments("{'added':?,'removed':?}", new Apart(new Added(1, 4711, 0), new Removed(4711))),
                 arguments("{'one':?}", new Read(new Cursor(1, 4711))),
                 arguments("{'all':[?]}", new Converted(List.of(new Cursor(1, 4711)))),
-                arguments("{'page':1,'ID':4711}", new AnyCase(1, 4711)));
+                arguments("{'PAGE':1,'id':4711}", new AnyCase(1, 4711)));
     }
 
     @ParameterizedTest
