@@ -27,6 +27,8 @@ class WaitingMessageTest {
     static class Shop {
         final MockPubSub pubSub = new MockPubSub();
 
+        // javac warns of serializable lambdas in a package named "internal".
+        @SuppressWarnings("serial")
         @Bean
         PubSubListenerContainer orders(
                 @Qualifier("job") Runnable job, DataSource database, TransactionTemplate transactions) {
