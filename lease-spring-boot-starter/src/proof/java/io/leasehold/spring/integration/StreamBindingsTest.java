@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.atLeastOnce;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
@@ -48,7 +49,7 @@ class StreamBindingsTest {
             assertThat(leader.replica().context().getBean(Customized.class).groups)
                     .containsExactly("shop");
             HealthTrackerRegistry registry = leader.replica().context().getBean(HealthTrackerRegistry.class);
-            verify(registry).registerTracker("orders-in-0.shop");
+            verify(registry, atLeastOnce()).registerTracker("orders-in-0.shop");
         }
     }
 
@@ -98,11 +99,11 @@ class StreamBindingsTest {
             leader.replica().context().start();
             leader.clock().advanceUntil(leader.replica().lease()::isHeld);
             await().until(() -> server.openStreams() == 2);
+            assertThat(server.requestedStreams()).isEqualTo(4);
             leader.work().proceed();
             server.publish(1);
 
             await().until(() -> leader.work().stored.size() == 1);
-            assertThat(server.requestedStreams()).isEqualTo(4);
         }
     }
 

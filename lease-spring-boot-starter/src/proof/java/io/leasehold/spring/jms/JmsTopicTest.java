@@ -86,7 +86,6 @@ class JmsTopicTest extends ListenerContract {
     @Test
     void aContainerThatKeepsItsConsumerWhileStoppedIsWarnedOf(CapturedOutput output) {
         SimpleMessageListenerContainer container = configure(new SimpleMessageListenerContainer());
-        container.setSessionTransacted(true);
         ListeningReplica replica = startWith(container);
         await().until(container::isRunning);
         replica.lease().stepDown();
@@ -101,6 +100,7 @@ class JmsTopicTest extends ListenerContract {
     }
 
     private static <T extends AbstractMessageListenerContainer> T configure(T container) {
+        container.setSessionTransacted(true);
         container.setConnectionFactory(new ActiveMQConnectionFactory(JmsTechnology.URL));
         container.setDestinationName("elsewhere");
         container.setMessageListener((MessageListener) message -> {});

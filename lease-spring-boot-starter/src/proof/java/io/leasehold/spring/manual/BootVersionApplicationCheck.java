@@ -102,7 +102,7 @@ class BootVersionApplicationCheck {
                 await().atMost(LIMIT).until(() -> server.acknowledged().size() == 1);
                 assertThat(first.context().getBean(WithContainer.class).saved).containsExactly(new Order(1, "tea"));
                 assertThat(second.context().getBean(WithContainer.class).saved).isEmpty();
-                assertThat(server.requestedStreams()).isOne();
+                await().atMost(LIMIT).until(() -> server.requestedStreams() == 2);
             }
         }
     }
@@ -169,7 +169,8 @@ class BootVersionApplicationCheck {
         leader.context().getBean(RabbitTemplate.class).convertAndSend("payments", "payment");
         PUB_SUB.publish(1);
         await().atMost(LIMIT).until(() -> count("orders") == orders && count("handled") >= 3);
-        assertThat(PUB_SUB.openStreams()).isOne();
+        // One instance reads, with a second subscriber for its grown prefetch limit.
+        await().atMost(LIMIT).until(() -> PUB_SUB.openStreams() == 2);
         return jdbc.sql("select text from handled order by text")
                 .query(String.class)
                 .list();

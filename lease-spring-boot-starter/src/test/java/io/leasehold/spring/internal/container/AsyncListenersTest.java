@@ -89,7 +89,7 @@ class AsyncListenersTest {
                     context.getBean("late");
 
                     await().untilAsserted(() -> assertThat(output).containsOnlyOnce("AsyncOnly.receive is @Async"));
-                    assertThat(followers(context)).containsExactly("late.receive");
+                    await().untilAsserted(() -> assertThat(followers(context)).containsExactly("late.receive"));
                 });
     }
 
