@@ -59,6 +59,19 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
             "org.hibernate.internal.SessionImpl", "isDirty");
 
+        /** The private fields that the starter needs in a running application, keyed by their declaring type. */
+    private static final Map<String, String> FIELDS = Map.of(
+            "com.google.cloud.pubsub.v1.Subscriber", "streamingSubscriberConnections",
+            "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory", "delegate",
+            "com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory", "flowControlSettingsMap",
+            "io.lettuce.core.RedisClient", "redisURI",
+            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer", "template",
+            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer$TaskSubscription", "task",
+            "org.springframework.data.redis.stream.StreamPollTask", "readFunction",
+            "org.springframework.integration.context.IntegrationObjectSupport", "taskScheduler",
+            "org.springframework.integration.endpoint.AbstractPollingEndpoint", "taskExecutor",
+            "org.springframework.jms.listener.AbstractPollingMessageListenerContainer", "transactionManager");
+
     /** Types that the starter calls by reflection, because they differ between versions of Spring Boot. */
     private static final List<String> VERSIONED_TYPES = List.of(
             "io.awspring.cloud.sqs.listener.ContainerOptions",
@@ -97,35 +110,11 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 .forEach(name -> hints.proxies().registerJdkProxy(TypeReference.of(name)));
         GETTERS.forEach((name, getter) -> reflection.registerTypeIfPresent(
                 loader, name, type -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
-        reflection.registerTypeIfPresent(loader, "io.lettuce.core.RedisClient", type -> type.withField("redisURI"));
-        reflection.registerTypeIfPresent(
-                loader,
-                "com.google.cloud.pubsub.v1.Subscriber",
-                type -> type.withField("streamingSubscriberConnections"));
-        reflection.registerTypeIfPresent(
-                loader,
-                "com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory",
-                type -> type.withField("flowControlSettingsMap"));
-        reflection.registerTypeIfPresent(
-                loader,
-                "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory",
-                type -> type.withField("delegate"));
+        FIELDS.forEach((name, field) -> reflection.registerTypeIfPresent(loader, name, type -> type.withField(field)));
         reflection.registerTypeIfPresent(
                 loader,
                 "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter",
                 type -> type.withMethod("doStart", List.of(), ExecutableMode.INVOKE));
-        reflection.registerTypeIfPresent(
-                loader,
-                "org.springframework.integration.endpoint.AbstractPollingEndpoint",
-                type -> type.withField("taskExecutor"));
-        reflection.registerTypeIfPresent(
-                loader,
-                "org.springframework.integration.context.IntegrationObjectSupport",
-                type -> type.withField("taskScheduler"));
-        reflection.registerTypeIfPresent(
-                loader,
-                "org.springframework.jms.listener.AbstractPollingMessageListenerContainer",
-                type -> type.withField("transactionManager"));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

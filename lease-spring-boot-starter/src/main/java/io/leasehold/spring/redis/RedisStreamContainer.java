@@ -1,5 +1,9 @@
 package io.leasehold.spring.redis;
 
+import io.leasehold.spring.internal.work.MessageCounts;
+import io.leasehold.spring.internal.work.LeaderContext;
+import io.leasehold.spring.internal.container.ContainerAdapter;
+import io.leasehold.NotHolderException;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
@@ -64,10 +68,69 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         return container.isDisconnected(runtime.nowNs(), lease().settings().ttl());
     }
 
-    /** The open read is repeated if the connection returns, and Redis doesn't deliver its refused entries again. */
+    /** The open read is repeated if the connection returns, and without a group its refused entries are lost. */
     @Override
     public boolean guardsAllWork() {
         return false;
+    }
+
+        LeaseRuntime runtime() {
+        return runtime;
+    }
+
+    String leaseName() {
+        return lease().settings().name();
+    }
+
+    boolean isAtWork() {
+        return isRunning() && lease().isHeld();
+    }
+
+    /** Handles an entry that can't be returned, or throws its refusal. */
+    void handle(Runnable listener) {
+        try {
+            enter();
+        } catch (NotHolderException refused) {
+            container.cancelLateSubscriptions();
+            throw refused;
+        }
+        try {
+            ContainerAdapter.countsOf(this).count(listener);
+        } finally {
+            leave();
+        }
+    }
+
+    /** Returns false if the entry is refused: it came too late, or has failed while its term was ending. */
+    boolean handleOrRefuse(Runnable listener) {
+        if (isRefused(this::enter)) {
+            return false;
+        }
+        MessageCounts counts = ContainerAdapter.countsOf(this);
+        try {
+            listener.run();
+            LeaderContext.current().requireComplete();
+            counts.countHandled();
+            return true;
+        } catch (Throwable failure) {
+            if (isRefused(() -> refuseIfTermEnded(failure))) {
+                return false;
+            }
+            counts.countFailed();
+            throw failure;
+        } finally {
+            leave();
+        }
+    }
+
+    private boolean isRefused(Runnable check) {
+        try {
+            check.run();
+            return false;
+        } catch (NotHolderException refused) {
+            container.cancelLateSubscriptions();
+            return true;
+        }
     }
 
     void warnOfTimeouts() {

@@ -11,7 +11,9 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 
 /** The listener of a subscription, and the error that has ended the subscription. Thread-safe. */
 final class StreamSubscriber {
+    private final StreamReadRequest<?> request;
     private final Object listener;
+    private final @Nullable GroupReader reader;
     private final FailedReads failedReads = new FailedReads();
     private final Supplier<@Nullable RedisStreamContainer> guard;
     private final AtomicBoolean timedOut = new AtomicBoolean();
@@ -19,12 +21,18 @@ final class StreamSubscriber {
     private volatile boolean endedByTimeout;
 
     /** @param guard returns null unless the container runs and follows a lease */
-    StreamSubscriber(Object listener, Supplier<@Nullable RedisStreamContainer> guard) {
+    StreamSubscriber(StreamReadRequest<?> request, Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
+ this.request = request;
+ this.reader = reader;
         this.listener = listener;
         this.guard = guard;
     }
 
-    Object listener() {
+    StreamReadRequest<?> request() {
+ return request;
+ }
+
+ Object listener() {
         return listener;
     }
 
@@ -46,6 +54,10 @@ final class StreamSubscriber {
     }
 
     void failed(Throwable cause) {
+        
+        if (reader != null) {
+            reader.failed(cause, true);
+        }
         endedByTimeout = isTimeout(cause);
         // The exception's message may quote the entry.
         failure = "a subscription has ended with " + cause.getClass().getName();
@@ -64,6 +76,9 @@ final class StreamSubscriber {
 
     /** Each read of an idle stream times out unless the client's timeout exceeds the poll's, so a timeout proves no outage. */
     private void ignored(Throwable error) {
+        if (reader != null) {
+            reader.failed(error, false);
+        }
         failedReads.record(error);
         RedisStreamContainer current = guard.get();
         if (current != null && isTimeout(error) && timedOut.getAndSet(true)) {
