@@ -1,12 +1,12 @@
 package io.leasehold.spring.integration;
 
 import static io.leasehold.spring.integration.InboundEndpoint.isFrom;
-import static io.leasehold.spring.integration.SharedMarks.field;
 
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.container.BrokerReceivers;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.Receiver;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -138,37 +138,37 @@ final class FlowSources implements Receiver.Finder {
                     .orElse(Delivery.UNKNOWN);
         }
         if (InboundEndpoint.hasClass(endpoint, InboundEndpoint.PUB_SUB)) {
-            return byName(field(endpoint, "subscriptionName"));
+            return byName(PrivateFields.read(endpoint, "subscriptionName"));
         }
         if (isFrom(endpoint, "redis")) {
-            return field(endpoint, "topics") != null ? Delivery.OWN_COPY : Delivery.UNKNOWN;
+            return PrivateFields.read(endpoint, "topics") != null ? Delivery.OWN_COPY : Delivery.UNKNOWN;
         }
         return InboundEndpoint.isLocal(endpoint) ? Delivery.OWN_COPY : Delivery.UNKNOWN;
     }
 
     /** The listener container of an adapter for RabbitMQ, Kafka or JMS. */
     static @Nullable Object containerOf(AbstractEndpoint endpoint) {
-        return field(endpoint, isFrom(endpoint, "jms") ? "listenerContainer" : "messageListenerContainer");
+        return PrivateFields.read(endpoint, isFrom(endpoint, "jms") ? "listenerContainer" : "messageListenerContainer");
     }
 
     /** A source that only reads leaves its items to the leader. */
     private Delivery ofPolled(Object source) {
         if (InboundEndpoint.hasClass(source, InboundEndpoint.PUB_SUB)) {
-            return byName(field(source, "subscriptionName"));
+            return byName(PrivateFields.read(source, "subscriptionName"));
         }
         if (isFrom(source, "amqp")) {
-            return byName(field(source, "queue"));
+            return byName(PrivateFields.read(source, "queue"));
         }
         if (isFrom(source, "kafka")) {
-            Object group = field(source, "consumerProperties.groupId");
-            return field(source, "consumerProperties.topicPartitions") != null
+            Object group = PrivateFields.read(source, "consumerProperties.groupId");
+            return PrivateFields.read(source, "consumerProperties.topicPartitions") != null
                     ? Delivery.OWN_COPY
-                    : byName(group != null ? group : field(source, "consumerFactory.configs[group.id]"));
+                    : byName(group != null ? group : PrivateFields.read(source, "consumerFactory.configs[group.id]"));
         }
         if (isFrom(source, "jdbc", "file", "mail", "jpa", "mongodb", "feed", "jmx", "resource")) {
             boolean takes = SharedMarks.areSetBy(source)
-                    || Boolean.TRUE.equals(field(source, "jpaExecutor.deleteAfterPoll"))
-                    || field(source, "updateExpression") != null;
+                    || Boolean.TRUE.equals(PrivateFields.read(source, "jpaExecutor.deleteAfterPoll"))
+                    || PrivateFields.read(source, "updateExpression") != null;
             return takes ? Delivery.SHARED : Delivery.OWN_COPY;
         }
         return Delivery.UNKNOWN;

@@ -1,12 +1,11 @@
 package io.leasehold.spring.integration;
 
-import static io.leasehold.spring.integration.SharedMarks.field;
-
 import io.leasehold.spring.integration.FlowSources.Source;
 import io.leasehold.spring.internal.leaderonly.CallerCheck;
 import io.leasehold.spring.internal.leaderonly.HandlerMethods;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyMethod;
 import io.leasehold.spring.internal.listener.Delivery;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.spring.internal.setup.SetupCheck;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
@@ -45,13 +44,13 @@ final class MemoryChannelCheck implements SetupCheck {
 
     static boolean holdsMessagesInMemory(MessageChannel channel) {
         if (channel instanceof QueueChannel) {
-            Object queue = field(channel, "queue");
+            Object queue = PrivateFields.read(channel, "queue");
             return queue instanceof MessageGroupQueue
-                    ? field(queue, "messageGroupStore") instanceof SimpleMessageStore
+                    ? PrivateFields.read(queue, "messageGroupStore") instanceof SimpleMessageStore
                     : queue == null || queue.getClass().getName().startsWith("java.util.");
         }
         return channel instanceof AbstractExecutorChannel
-                && (!(channel instanceof PublishSubscribeChannel) || field(channel, "executor") != null);
+                && (!(channel instanceof PublishSubscribeChannel) || PrivateFields.read(channel, "executor") != null);
     }
 
     @Override
@@ -74,12 +73,12 @@ final class MemoryChannelCheck implements SetupCheck {
     private static boolean mayKeepMessages(Source source) {
         AbstractEndpoint endpoint = source.endpoint();
         Object container = endpoint == null ? null : FlowSources.containerOf(endpoint);
-        boolean isAtMostOnce = field(endpoint, "topics") instanceof Map<?, ?> qualities
+        boolean isAtMostOnce = PrivateFields.read(endpoint, "topics") instanceof Map<?, ?> qualities
                 && !qualities.isEmpty()
                 && qualities.values().stream().allMatch(Integer.valueOf(0)::equals);
         return (source.delivery() != Delivery.OWN_COPY && !isAtMostOnce)
-                || field(container, "containerProperties.topicPartitions") != null
-                || Boolean.TRUE.equals(field(container, "subscriptionDurable"));
+                || PrivateFields.read(container, "containerProperties.topicPartitions") != null
+                || Boolean.TRUE.equals(PrivateFields.read(container, "subscriptionDurable"));
     }
 
     /** A gateway waits for the reply. */
@@ -92,11 +91,11 @@ final class MemoryChannelCheck implements SetupCheck {
                 endpoint instanceof SourcePollingChannelAdapter poller ? InboundEndpoint.sourceOf(poller) : endpoint;
         Object container = FlowSources.containerOf(endpoint);
         return endpoint instanceof MessagingGatewaySupport
-                || Boolean.TRUE.equals(field(endpoint, "manualAcks"))
+                || Boolean.TRUE.equals(PrivateFields.read(endpoint, "manualAcks"))
                 || Stream.of(
-                                field(owner, "ackMode"),
-                                field(container, "acknowledgeMode"),
-                                field(container, "containerProperties.ackMode"))
+                                PrivateFields.read(owner, "ackMode"),
+                                PrivateFields.read(container, "acknowledgeMode"),
+                                PrivateFields.read(container, "containerProperties.ackMode"))
                         .anyMatch(mode ->
                                 String.valueOf(mode).toUpperCase(Locale.ROOT).startsWith("MANUAL"));
     }

@@ -2,10 +2,10 @@ package io.leasehold.spring.integration;
 
 import static io.leasehold.spring.integration.InboundEndpoint.isFrom;
 
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.Collection;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.integration.metadata.MetadataStore;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -16,26 +16,21 @@ final class SharedMarks {
     /** Call it on the poll's thread. False if the source's behaviour isn't known. */
     static boolean areSetBy(Object source) {
         if (isFrom(source, "jdbc")) {
-            return field(source, "updateSql") != null && !TransactionSynchronizationManager.isActualTransactionActive();
+            return PrivateFields.read(source, "updateSql") != null
+                    && !TransactionSynchronizationManager.isActualTransactionActive();
         }
         if (isFrom(source, "file")) {
             return Stream.of("scanner.filter", "synchronizer.filter", "filter")
-                    .anyMatch(path -> isShared(field(source, path)));
+                    .anyMatch(path -> isShared(PrivateFields.read(source, path)));
         }
         return isFrom(source, "mail");
     }
 
     private static boolean isShared(@Nullable Object filter) {
-        if (field(filter, "fileFilters") instanceof Collection<?> filters) {
+        if (PrivateFields.read(filter, "fileFilters") instanceof Collection<?> filters) {
             return filters.stream().anyMatch(SharedMarks::isShared);
         }
         // The stores of that package keep their entries in memory or in a local file.
-        return field(filter, "store") instanceof MetadataStore store && !isFrom(store, "metadata");
-    }
-
-    /** The value of a private field; null if there is none. */
-    static @Nullable Object field(@Nullable Object bean, String path) {
-        DirectFieldAccessor fields = bean == null ? null : new DirectFieldAccessor(bean);
-        return fields != null && fields.isReadableProperty(path) ? fields.getPropertyValue(path) : null;
+        return PrivateFields.read(filter, "store") instanceof MetadataStore store && !isFrom(store, "metadata");
     }
 }

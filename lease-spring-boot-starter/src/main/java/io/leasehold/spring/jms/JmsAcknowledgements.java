@@ -1,12 +1,11 @@
 package io.leasehold.spring.jms;
 
+import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import jakarta.jms.Queue;
 import jakarta.jms.Session;
 import jakarta.jms.Topic;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jms.connection.JmsTransactionManager;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.transaction.support.ResourceTransactionManager;
@@ -16,7 +15,6 @@ import org.springframework.transaction.support.ResourceTransactionManager;
  * acknowledgement would change what happens to failed messages.
  */
 final class JmsAcknowledgements {
-    private static final String TRANSACTION_MANAGER = "transactionManager";
 
     private JmsAcknowledgements() {}
 
@@ -35,7 +33,7 @@ final class JmsAcknowledgements {
 
     /** A transaction of JTA or JMS includes the session. A database's transaction commits after the acknowledgement. */
     private static boolean acknowledgesEarly(AbstractMessageListenerContainer container) {
-        Object manager = transactionManager(container);
+        Object manager = PrivateFields.read(container, "transactionManager");
         if (manager == null) {
             return acknowledgesOnReceipt(container);
         }
@@ -56,11 +54,5 @@ final class JmsAcknowledgements {
         return container.isSubscriptionDurable()
                 || container.getDestination() instanceof Queue
                 || !(container.isPubSubDomain() || container.getDestination() instanceof Topic);
-    }
-
-    /** It has no public getter. */
-    private static @Nullable Object transactionManager(AbstractMessageListenerContainer container) {
-        DirectFieldAccessor fields = new DirectFieldAccessor(container);
-        return fields.isReadableProperty(TRANSACTION_MANAGER) ? fields.getPropertyValue(TRANSACTION_MANAGER) : null;
     }
 }

@@ -2,6 +2,7 @@ package io.leasehold.spring.jms;
 
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.spring.internal.setup.SetupCheck;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -9,7 +10,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.MessageListenerContainer;
@@ -108,8 +108,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
     /** A consumer notices a stop only between two receives. The timeout has no public getter. */
     private void warnOfReceiveTimeout() {
         if (container instanceof DefaultMessageListenerContainer
-                && new DirectFieldAccessor(container).isReadableProperty(RECEIVE_TIMEOUT)
-                && new DirectFieldAccessor(container).getPropertyValue(RECEIVE_TIMEOUT) instanceof Long timeoutMs
+                && PrivateFields.read(container, RECEIVE_TIMEOUT) instanceof Long timeoutMs
                 && (timeoutMs == 0 || timeoutMs > LONGEST_RECEIVE_MS)) {
             LOG.warn(
                     "Listener {} has a receive timeout of {}. A hand-over waits for that timeout, and all other work of"

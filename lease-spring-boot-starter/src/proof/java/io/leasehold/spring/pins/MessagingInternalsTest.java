@@ -57,7 +57,7 @@ class MessagingInternalsTest {
     /** A container that calls another method would pass the guard without a check of the lease. */
     @Test
     void theGuardKnowsEveryMethodOfAListenerThatTakesAMessage() {
-        List<String> handling = constant("internal.container.ListenerGuard", "HANDLING");
+        List<String> handling = constant("internal.listener.ListenerCall", "CALLBACKS");
 
         assertThat(constant("autoconfigure.ListenerProxyHints", "LISTENERS").stream()
                         .filter(name -> ClassUtils.isPresent(name, null))
@@ -65,7 +65,7 @@ class MessagingInternalsTest {
                         .filter(Class::isInterface)
                         .flatMap(type -> Stream.of(type.getMethods()))
                         .filter(MessagingInternalsTest::takesMessages))
-                .as("Adapt ListenerGuard, ListenerBeans and ListenerAnnotations")
+                .as("Adapt ListenerCall, ListenerBeans and ListenerAnnotations")
                 .isNotEmpty()
                 .allMatch(method -> handling.contains(method.getName()));
     }

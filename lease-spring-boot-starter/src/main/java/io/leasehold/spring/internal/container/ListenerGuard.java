@@ -1,8 +1,8 @@
 package io.leasehold.spring.internal.container;
 
+import io.leasehold.spring.internal.listener.ListenerCall;
 import io.leasehold.spring.internal.work.LeaderContext;
 import java.lang.reflect.Modifier;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -13,7 +13,6 @@ import org.springframework.aop.framework.ProxyFactory;
 
 /** The advice that checks the lease before a listener handles a message. */
 public record ListenerGuard(ContainerAdapter container) implements MethodInterceptor {
-    private static final Set<String> HANDLING = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
 
     public static boolean isOn(Object listener) {
         return listener instanceof Advised proxy
@@ -31,7 +30,7 @@ public record ListenerGuard(ContainerAdapter container) implements MethodInterce
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        if (!HANDLING.contains(call.getMethod().getName())) {
+        if (!ListenerCall.CALLBACKS.contains(call.getMethod().getName())) {
             return call.proceed();
         }
         container.admit(call.getArguments());

@@ -41,7 +41,7 @@ public final class CallSearch {
     CallSearch(ConfigurableListableBeanFactory beans, Set<LeaderOnlyMethod> skippable) {
         this.beans = beans;
         this.skippable = skippable;
-        skippable.forEach(method -> packages.add(rootPackageOf(method.type())));
+        skippable.forEach(method -> packages.add(MethodCalls.rootPackageOf(method.type())));
     }
 
     /** Follows the handlers. The {@code @Bean} methods of the related beans may have created their lambdas. */
@@ -60,13 +60,13 @@ public final class CallSearch {
     /** @param creator the class whose code has made the function; null for a {@code @Bean} method */
     void fromFunction(Call function, @Nullable Class<?> creator) {
         if (function.method().isSynthetic()) {
-            packages.add(rootPackageOf(function.owner()));
+            packages.add(MethodCalls.rootPackageOf(function.owner()));
         }
         follow(function, creator);
     }
 
     void fromCallback(LeaderOnlyMethod callback) {
-        packages.add(rootPackageOf(callback.type()));
+        packages.add(MethodCalls.rootPackageOf(callback.type()));
         read(callback);
     }
 
@@ -167,11 +167,6 @@ public final class CallSearch {
     }
 
     private boolean isApplication(Class<?> type) {
-        return packages.contains(rootPackageOf(type));
-    }
-
-    /** Such as {@code com.example}. */
-    private static String rootPackageOf(Class<?> type) {
-        return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
+        return packages.contains(MethodCalls.rootPackageOf(type));
     }
 }

@@ -1,7 +1,8 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.internal.listener.ListenerCall;
 import io.leasehold.spring.internal.setup.MethodCalls;
-import java.lang.reflect.Field;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,13 +12,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * The application's methods behind a framework's listeners or message handlers. The adapters have no getters for them, so this
@@ -26,25 +28,20 @@ import org.springframework.util.ReflectionUtils;
 public final class HandlerMethods {
     private static final List<String> FRAMEWORKS = List.of("org.springframework.", "io.awspring.");
     private static final List<String> BEAN_FIELDS = List.of("bean", "targetObject");
-    private static final List<String> DELEGATE_FIELDS = List.of(
-            "blockingMessageListener",
-            "compositeInvocableHandler",
-            "defaultHandler",
-            "delegate",
-            "delegatingHandler",
-            "handlerAdapter",
+
+    /** Those of the brokers' listeners, and those of Spring Integration's handlers. */
+    private static final Set<String> DELEGATE_FIELDS = with(
+            ListenerCall.FIELDS,
             "handlerMessageMethods",
-            "handlerMethod",
             "handlerMethods",
-            "handlers",
-            "invokerHandlerMethod",
             "messageProcessor",
             "processor",
             "selector",
             "target",
             "transformer");
-    private static final Set<String> CALLBACKS = Set.of(
-            "accept", "apply", "handle", "handleMessage", "onMessage", "onMessageBatch", "received", "transform");
+
+    private static final Set<String> CALLBACKS =
+            with(ListenerCall.CALLBACKS, "accept", "apply", "handle", "handleMessage", "transform");
 
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Set<LeaderOnlyMethod> methods = new LinkedHashSet<>();
@@ -52,6 +49,10 @@ public final class HandlerMethods {
 
     public HandlerMethods(Collection<?> handlers) {
         visit(handlers, null);
+    }
+
+    private static Set<String> with(Set<String> names, String... more) {
+        return Stream.concat(names.stream(), Stream.of(more)).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** The methods that are called directly. */
@@ -109,18 +110,18 @@ public final class HandlerMethods {
 
     private void visitAdapter(Object adapter, @Nullable Object outerBean) {
         Object bean = BEAN_FIELDS.stream()
-                .flatMap(name -> Stream.ofNullable(field(adapter, name)))
+                .flatMap(name -> Stream.ofNullable(PrivateFields.read(adapter, name)))
                 .findFirst()
                 .orElse(outerBean);
-        Object delegate = field(adapter, "delegate");
+        Object delegate = PrivateFields.read(adapter, "delegate");
         if (bean != null && isLambda(bean)) {
             addListener(bean, CALLBACKS);
-        } else if (bean != null && field(adapter, "method") instanceof Method method) {
+        } else if (bean != null && PrivateFields.read(adapter, "method") instanceof Method method) {
             add(bean, method);
-        } else if (delegate != null && field(adapter, "defaultListenerMethod") instanceof String name) {
+        } else if (delegate != null && PrivateFields.read(adapter, "defaultListenerMethod") instanceof String name) {
             addListener(delegate, Set.of(name, "onMessage"));
         } else {
-            DELEGATE_FIELDS.forEach(name -> visit(field(adapter, name), bean));
+            DELEGATE_FIELDS.forEach(name -> visit(PrivateFields.read(adapter, name), bean));
         }
     }
 
@@ -141,10 +142,5 @@ public final class HandlerMethods {
     private void add(Object bean, Method method) {
         Class<?> type = AopUtils.getTargetClass(bean);
         methods.add(new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type)));
-    }
-
-    private static @Nullable Object field(Object adapter, String name) {
-        Field field = ReflectionUtils.findField(adapter.getClass(), name);
-        return field != null && field.trySetAccessible() ? ReflectionUtils.getField(field, adapter) : null;
     }
 }

@@ -27,7 +27,7 @@ public record ListenerCall(Object bean, Method method, boolean isAwaited) {
     private static final String BLOCKING = "blockingMessageListener";
 
     /** The fields that lead from an adapter to its methods. */
-    private static final Set<String> FIELDS = Set.of(
+    public static final Set<String> FIELDS = Set.of(
             BLOCKING,
             "compositeInvocableHandler",
             "defaultHandler",
@@ -38,7 +38,9 @@ public record ListenerCall(Object bean, Method method, boolean isAwaited) {
             "handlers",
             "invokerHandlerMethod");
 
-    private static final Set<String> CALLBACKS = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
+    /** The methods of the brokers' listener interfaces that get a message. */
+    public static final Set<String> CALLBACKS = Set.of("onMessage", "onMessageBatch", "onAmqpMessage", "received");
+
     private static final boolean MESSAGING = ClassUtils.isPresent(
             "org.springframework.messaging.handler.HandlerMethod", ListenerCall.class.getClassLoader());
 

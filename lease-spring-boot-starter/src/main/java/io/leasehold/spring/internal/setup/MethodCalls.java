@@ -92,6 +92,11 @@ public final class MethodCalls {
         }
     }
 
+    /** Such as {@code com.example}. A search counts the classes below it as the application's. */
+    public static String rootPackageOf(Class<?> type) {
+        return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
+    }
+
     private static Optional<Call> resolve(
             @Nullable ClassLoader loader, String owner, String name, String descriptor, Use use) {
         Class<?> type = ClassUtils.resolveClassName(Type.getObjectType(owner).getClassName(), loader);

@@ -5,12 +5,11 @@ import com.google.api.gax.core.ExecutorProvider;
 import com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.ProjectSubscriptionName;
-import java.lang.reflect.Field;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Sets the limits of one subscriber, for which Spring's template has no parameter. It wraps the factory's map of limits, so
@@ -50,18 +49,14 @@ final class FlowControls extends AbstractMap<ProjectSubscriptionName, FlowContro
     @SuppressWarnings("unchecked")
     private static synchronized void install(SubscriberFactory factory) {
         if (factory instanceof DefaultSubscriberFactory known) {
-            if (read(known, "flowControlSettingsMap") instanceof Map<?, ?> map && !(map instanceof FlowControls)) {
+            if (PrivateFields.read(known, "flowControlSettingsMap") instanceof Map<?, ?> map
+                    && !(map instanceof FlowControls)) {
                 known.setFlowControlSettingsMap(
                         new FlowControls(known, (Map<ProjectSubscriptionName, FlowControlSettings>) map));
             }
-        } else if (read(factory, "delegate") instanceof SubscriberFactory traced) {
+        } else if (PrivateFields.read(factory, "delegate") instanceof SubscriberFactory traced) {
             install(traced);
         }
-    }
-
-    private static @Nullable Object read(Object owner, String name) {
-        Field field = ReflectionUtils.findField(owner.getClass(), name);
-        return field != null && field.trySetAccessible() ? ReflectionUtils.getField(field, owner) : null;
     }
 
     private static boolean isNext(@Nullable Object key) {
