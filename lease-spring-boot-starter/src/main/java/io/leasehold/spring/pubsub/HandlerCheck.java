@@ -5,6 +5,7 @@ import io.leasehold.spring.internal.setup.MethodCalls.Call;
 import io.leasehold.spring.internal.setup.MethodCalls.Use;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +47,7 @@ final class HandlerCheck {
     }
 
     static void check(Object handler, String container, ApplicationContext context) {
-        HandlerCheck check = new HandlerCheck(context, rootPackageOf(handler.getClass()));
+        HandlerCheck check = new HandlerCheck(context, MethodCalls.rootPackageOf(handler.getClass()));
         Optional<Call> found = MethodCalls.targetOf(handler)
                 .or(() -> ownMethodOf(handler.getClass()))
                 .flatMap(target -> check.unfinished(target, Object.class, DEPTH));
@@ -70,11 +71,6 @@ final class HandlerCheck {
                 .findFirst();
     }
 
-    /** Such as {@code com.example}. */
-    private static String rootPackageOf(Class<?> type) {
-        return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
-    }
-
     /** The call that leaves the work of this statement unfinished. */
     private Optional<Call> unfinished(Call statement, Class<?> caller, int depth) {
         if (isLate(statement, caller)) {
@@ -89,11 +85,25 @@ final class HandlerCheck {
         boolean mayWait = Stream.of(method, owner)
                 .flatMap(element -> Stream.of(element.getAnnotations()))
                 .anyMatch(each -> each.annotationType().getSimpleName().equals("Transactional"));
-        boolean onlyStartsWork = !mayWait && calls.stream().allMatch(call -> isLate(call, owner));
+        boolean onlyStartsWork = !mayWait
+                && calls.stream()
+                        .allMatch(call -> isLate(call, owner)
+                                || (call.use() == Use.RESULT && onlyConverts(call.method(), DEPTH)));
         return statements.stream()
                 .filter(call -> isLazy(call) || onlyStartsWork || (calls.size() == 1 && !mayWait))
                 .flatMap(call -> unfinished(call, owner, depth - 1).stream())
                 .findFirst();
+    }
+
+    /** Whether the application's method, with all that it calls, only builds an object.  An annotation may add work. */
+    private boolean onlyConverts(Method method, int depth) {
+        Class<?> owner = method.getDeclaringClass();
+        return depth > 0
+                && !Modifier.isAbstract(method.getModifiers())
+                && MethodCalls.rootPackageOf(owner).equals(application)
+                && (Modifier.isStatic(method.getModifiers()) || method.getAnnotations().length == 0)
+                && MethodCalls.in(method).stream().noneMatch(call -> call.use() == Use.FUNCTION)
+                && workIn(method).stream().allMatch(call -> onlyConverts(call.method(), depth - 1));
     }
 
     /** Whether the application's method does some work, and returns only the future of what follows. */
@@ -101,7 +111,7 @@ final class HandlerCheck {
         Class<?> owner = call.method().getDeclaringClass();
         return isFuture(call)
                 && !isAsync(call, caller)
-                && rootPackageOf(owner).equals(application)
+                && MethodCalls.rootPackageOf(owner).equals(application)
                 && workIn(call.method()).stream().anyMatch(each -> each.use() == Use.STATEMENT && !isLate(each, owner));
     }
 

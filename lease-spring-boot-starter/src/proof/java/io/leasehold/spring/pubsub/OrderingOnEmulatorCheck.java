@@ -26,6 +26,9 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.resilience.annotation.EnableResilientMethods;
+import org.springframework.resilience.annotation.Retryable;
 
 /** The order of a key's messages after a failure, on Google's emulator. A message's text is its key and its number. */
 @NullMarked
@@ -80,6 +83,36 @@ class OrderingOnEmulatorCheck {
 
             await().until(() -> shop.stored.size() == 30);
             assertThat(shop.stored).isEqualTo(texts("a", 0, 30));
+        }
+    }
+
+    /** The method's own retries are used up twice. */
+    @Test
+    void aRetryableHandlerKeepsTheOrderWithinTheContainersRetries() {
+        try (Shop shop = new Shop(true, false);
+                var beans = new AnnotationConfigApplicationContext(Retries.class)) {
+            AtomicInteger failures = new AtomicInteger();
+            Retries retries = beans.getBean(Retries.class);
+            shop.publish("a", 0, 10);
+            shop.start(
+                    false,
+                    text -> retries.call(() -> {
+                        if (text.equals("a-3") && failures.incrementAndGet() <= 5) {
+                            throw new IllegalStateException("The row is locked");
+                        }
+                    }));
+
+            await().until(() -> shop.stored.size() == 10);
+            assertThat(shop.stored).isEqualTo(texts("a", 0, 10));
+            assertThat(failures).hasValue(6);
+        }
+    }
+
+    @EnableResilientMethods
+    static class Retries {
+        @Retryable(maxRetries = 1, delay = 0)
+        public void call(Runnable work) {
+            work.run();
         }
     }
 

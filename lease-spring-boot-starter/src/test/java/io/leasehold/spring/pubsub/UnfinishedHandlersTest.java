@@ -106,6 +106,20 @@ class UnfinishedHandlersTest {
                         EARLY,
                         "instead of subscribing",
                         (t, orders) -> of(t, text -> orders.saveLazily(text).subscribe())),
+                refused(
+                        "subscribe after a conversion",
+                        EARLY,
+                        "instead of subscribing",
+                        (t, orders) -> of(
+                                t,
+                                text -> orders.saveLazily(Row.of(text).getText())
+                                        .subscribe())),
+                refused(
+                        "@Async after a conversion",
+                        EARLY,
+                        "Remove @Async",
+                        (t, orders) ->
+                                of(t, text -> orders.saveLater(Row.of(text).getText()))),
                 refused("@Async", EARLY, "Remove @Async", (t, orders) -> of(t, orders::saveLater)),
                 refused(
                         "@Async and a log",
@@ -252,6 +266,24 @@ class UnfinishedHandlersTest {
 
     @EnableAsync(proxyTargetClass = true)
     static class WithAsync {}
+
+    static class Row {
+        private String text = "";
+
+        static Row of(String text) {
+            Row row = new Row();
+            row.setText(text.trim());
+            return row;
+        }
+
+        void setText(String text) {
+            this.text = text;
+        }
+
+        String getText() {
+            return text;
+        }
+    }
 
     interface Later {
         void saveLater(String text);
