@@ -59,7 +59,7 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
             "org.hibernate.internal.SessionImpl", "isDirty");
 
-        /** The private fields that the starter needs in a running application, keyed by their declaring type. */
+    /** The private fields that the starter needs in a running application, keyed by their declaring type. */
     private static final Map<String, String> FIELDS = Map.of(
             "com.google.cloud.pubsub.v1.Subscriber", "streamingSubscriberConnections",
             "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory", "delegate",

@@ -68,8 +68,8 @@ final class LeaseRabbitAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
-    RabbitReceivers leaseRabbitReceivers(ApplicationContext context) {
-        return new RabbitReceivers(context);
+    RabbitReceivers leaseRabbitReceivers(ApplicationContext context, RabbitQueues queues) {
+        return new RabbitReceivers(context, queues);
     }
 
     @Bean

@@ -41,14 +41,22 @@ final class RabbitQueues implements WrappedContainerCheck {
     }
 
     /** Whether the queue is known to end with its consumers or its connection. */
-    private boolean isTemporary(String name) {
+    boolean isTemporary(String name) {
         return name.equals(Address.AMQ_RABBITMQ_REPLY_TO)
-                || Stream.concat(
-                                beansOf(Queue.class).stream(),
-                                beansOf(Declarables.class).stream()
-                                        .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()))
-                        .filter(queue -> queue.getActualName().equals(name))
-                        .anyMatch(queue -> queue.isAutoDelete() || queue.isExclusive());
+                || declared(name).anyMatch(queue -> queue.isAutoDelete() || queue.isExclusive());
+    }
+
+    boolean isStream(String name) {
+        return declared(name)
+                .anyMatch(queue -> "stream".equals(queue.getArguments().get("x-queue-type")));
+    }
+
+    private Stream<Queue> declared(String name) {
+        return Stream.concat(
+                        beansOf(Queue.class).stream(),
+                        beansOf(Declarables.class).stream()
+                                .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()))
+                .filter(queue -> queue.getActualName().equals(name));
     }
 
     private <T> Collection<T> beansOf(Class<T> type) {

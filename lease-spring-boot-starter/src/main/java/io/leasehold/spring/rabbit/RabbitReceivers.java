@@ -2,43 +2,33 @@ package io.leasehold.spring.rabbit;
 
 import io.leasehold.spring.internal.container.BrokerReceivers;
 import io.leasehold.spring.internal.listener.Delivery;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.stream.Stream;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
-import org.springframework.amqp.core.Declarables;
-import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.context.ApplicationContext;
 
 /** The instances share a queue, unless it is exclusive, auto-delete, a stream, or named for one instance. */
 final class RabbitReceivers extends BrokerReceivers {
-    private final ApplicationContext context;
+    private static final String AMQP_1_0 = "org.springframework.amqp.rabbitmq.client.listener.";
 
-    RabbitReceivers(ApplicationContext context) {
-        super(context, "leaseRabbitListeners", "org.springframework.amqp.rabbit.listener.");
-        this.context = context;
+    private final RabbitQueues queues;
+
+    RabbitReceivers(ApplicationContext context, RabbitQueues queues) {
+        super(context, "leaseRabbitListeners", "org.springframework.amqp.rabbit.listener.", AMQP_1_0);
+        this.queues = queues;
     }
 
     @Override
     public Delivery deliveryOf(Object container) {
-        return container instanceof AbstractMessageListenerContainer known
-                ? Delivery.ofAll(Stream.of(known.getQueueNames()).map(this::ofQueue))
-                : Delivery.UNKNOWN;
+        String[] names = container instanceof AbstractMessageListenerContainer known
+                ? known.getQueueNames()
+                : PrivateFields.read(container, "queues") instanceof String[] ofAmqp10 ? ofAmqp10 : new String[0];
+        return Delivery.ofAll(Stream.of(names).map(this::ofQueue));
     }
 
     private Delivery ofQueue(String name) {
-        boolean isCopy = declaredQueues()
-                .filter(queue -> queue.getName().equals(name))
-                .anyMatch(queue -> queue.isExclusive()
-                        || queue.isAutoDelete()
-                        || "stream".equals(queue.getArguments().get("x-queue-type")));
-        return isCopy ? Delivery.OWN_COPY : byName(name);
-    }
-
-    private Stream<Queue> declaredQueues() {
-        return Stream.concat(
-                context.getBeansOfType(Queue.class, false, false).values().stream(),
-                context.getBeansOfType(Declarables.class, false, false).values().stream()
-                        .flatMap(declared -> declared.getDeclarablesByType(Queue.class).stream()));
+        return queues.isTemporary(name) || queues.isStream(name) ? Delivery.OWN_COPY : byName(name);
     }
 
     /** Requeues the message even if the container discards or dead-letters failures. */

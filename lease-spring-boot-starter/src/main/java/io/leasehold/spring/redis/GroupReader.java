@@ -169,8 +169,8 @@ final class GroupReader {
                         e);
             }
             if (retries) {
-                var unused =
-                        follower.runtime().runAfter(RETRY_INTERVAL.toNanos(), () -> send(follower, ids, sinceNs, false));
+                var unused = follower.runtime()
+                        .runAfter(RETRY_INTERVAL.toNanos(), () -> send(follower, ids, sinceNs, false));
             }
         }
     }

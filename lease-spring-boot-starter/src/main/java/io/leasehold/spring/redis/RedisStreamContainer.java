@@ -1,15 +1,15 @@
 package io.leasehold.spring.redis;
 
-import io.leasehold.spring.internal.work.MessageCounts;
-import io.leasehold.spring.internal.work.LeaderContext;
-import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.setup.SetupCheck;
 import io.leasehold.spring.internal.setup.SetupProblems;
+import io.leasehold.spring.internal.work.LeaderContext;
+import io.leasehold.spring.internal.work.MessageCounts;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -74,7 +74,7 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         return false;
     }
 
-        LeaseRuntime runtime() {
+    LeaseRuntime runtime() {
         return runtime;
     }
 

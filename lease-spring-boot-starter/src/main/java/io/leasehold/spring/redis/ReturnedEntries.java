@@ -59,7 +59,8 @@ final class ReturnedEntries {
             return;
         }
         Set<RecordId> unhandled = new HashSet<>(ids);
-        Range<String> range = Range.closed(ids.get(0).getValue(), ids.get(ids.size() - 1).getValue());
+        Range<String> range =
+                Range.closed(ids.get(0).getValue(), ids.get(ids.size() - 1).getValue());
         // During a freeze, the application's recovery may have claimed an entry, or read it again.
         List<RecordId> untouched = pending(reader, range, Integer.MAX_VALUE).stream()
                 .filter(entry -> unhandled.contains(entry.getId()) && entry.getTotalDeliveryCount() <= 1)

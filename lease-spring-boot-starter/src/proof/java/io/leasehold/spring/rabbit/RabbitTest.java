@@ -36,8 +36,11 @@ import org.springframework.amqp.rabbit.annotation.Exchange;
 import org.springframework.amqp.rabbit.annotation.QueueBinding;
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerEndpoint;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageListener;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareMessageListener;
@@ -59,6 +62,30 @@ class RabbitTest extends ListenerContract {
     @Test
     void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
         aCallOnAStandbyReturnsTheMessage("spring.rabbitmq.listener.simple.default-requeue-rejected=false");
+    }
+
+    @Test
+    void aContainerThatIsCreatedLaterLosesNoCallOnAStandby() {
+        String queue = destination() + "-own";
+        RABBIT.publish(queue, "order", 20);
+        AtomicInteger stored = new AtomicInteger();
+        try (LeaderLease other = holdElsewhere()) {
+            ListeningReplica standby =
+                    startWith(context -> context.registerBean(LeaderOnlyService.class), "lease.listeners=orders");
+            LeaderOnlyService service = standby.context().getBean(LeaderOnlyService.class);
+            SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
+            endpoint.setId("tenant");
+            endpoint.setQueueNames(queue);
+            endpoint.setMessageListener(message -> service.call(stored::incrementAndGet));
+
+            standby.context()
+                    .getBean(RabbitListenerEndpointRegistry.class)
+                    .registerListenerContainer(
+                            endpoint, standby.context().getBean(SimpleRabbitListenerContainerFactory.class), true);
+
+            await().until(() -> standby.listeners().stopped().contains("tenant"));
+        }
+        await().untilAsserted(() -> assertThat(stored).hasValue(20));
     }
 
     /** An exception would requeue each message for as long as the instance stands by. */

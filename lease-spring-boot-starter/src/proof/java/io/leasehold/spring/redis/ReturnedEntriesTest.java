@@ -1,9 +1,5 @@
 package io.leasehold.spring.redis;
 
-import java.util.Objects;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.NullMarked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,17 +8,21 @@ import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.redis.RedisServer;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.Lifecycle;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.stream.ReadOffset;
 import org.springframework.data.redis.connection.stream.RecordId;
@@ -56,9 +57,10 @@ class ReturnedEntriesTest {
     private final List<String> begun = new CopyOnWriteArrayList<>();
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
- private int subscriptions = 1;
+    private int subscriptions = 1;
+    private String selected = "orders";
 
- enum Acknowledgement {
+    enum Acknowledgement {
         BY_LISTENER,
         AUTOMATIC,
         NEVER
@@ -186,6 +188,25 @@ class ReturnedEntriesTest {
         assertHandled("a", "b", "c");
     }
 
+    /** The container isn't selected, and its listener hides the call from the check at startup. */
+    @ParameterizedTest
+    @EnumSource(names = {"BY_LISTENER", "AUTOMATIC"})
+    void aCallOnAStandbyReturnsItsEntry(Acknowledgement mode) {
+        selected = "";
+        CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
+        try (LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null)) {
+            other.start();
+            await().until(other::isHeld);
+            add("a", "b", "c");
+            Replica standby = start(mode, text -> service.join().store(text), Lifecycle::start);
+            service.complete(standby.context().getBean(LeaderOnlyService.class));
+            await().until(() -> standby.listeners().stopped().contains("orders"));
+        }
+
+        await().until(() -> handled.size() == 3);
+        assertHandled("a", "b", "c");
+    }
+
     @Test
     void aPendingEntryThatWasDeletedIsSkipped() {
         RecordId deleted = add("a", "b").get(0);
@@ -215,7 +236,7 @@ class ReturnedEntriesTest {
         await().until(() -> pending().equals(mode == Acknowledgement.AUTOMATIC ? Map.of() : Map.of("instance 0", 1L)));
     }
 
-        /** The leader's term expires while its listener runs, and another instance takes over. */
+    /** The leader's term expires while its listener runs, and another instance takes over. */
     private Replica freezeAt(String text, Acknowledgement mode) {
         Replica frozen = start(mode, each -> proceed.join());
         await().until(() -> begun.contains(text));
@@ -281,19 +302,24 @@ class ReturnedEntriesTest {
                 .build();
         Replica replica = Replica.start(store, context -> {
             clock.applyTo(context);
-            TestPropertyValues.of("lease.retry-delay=10ms").applyTo(context);
+            TestPropertyValues.of("lease.retry-delay=10ms", "lease.listeners=" + selected)
+                    .applyTo(context);
+            context.registerBean(LeaderOnlyService.class);
             context.registerBean(RedisConnectionFactory.class, this::connections);
             context.registerBean("orders", StreamMessageListenerContainer.class, () -> {
                 var container = GuardedStreamMessageListenerContainer.of(StreamMessageListenerContainer.create(
                         context.getBean(RedisConnectionFactory.class), RedisStreamTechnology.options()));
-                IntStream.range(0, subscriptions).forEach(number -> container.register(request, entry -> {
-                    String text = Objects.requireNonNull(entry.getValue().get("text"));
-                    begun.add(text);
-                    work.accept(text);
-                    if (mode == Acknowledgement.BY_LISTENER) {
-                        streams().acknowledge("group", entry);
-                    }
-                    handled.add(text); }));
+                IntStream.range(0, subscriptions)
+                        .forEach(number -> container.register(request, entry -> {
+                            String text =
+                                    Objects.requireNonNull(entry.getValue().get("text"));
+                            begun.add(text);
+                            work.accept(text);
+                            if (mode == Acknowledgement.BY_LISTENER) {
+                                streams().acknowledge("group", entry);
+                            }
+                            handled.add(text);
+                        }));
                 inBeanMethod.accept(container);
                 return container;
             });

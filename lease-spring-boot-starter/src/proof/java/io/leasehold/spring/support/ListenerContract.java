@@ -8,7 +8,6 @@ import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
-import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderLifecycle;
@@ -658,33 +657,22 @@ public abstract class ListenerContract {
     /** The listener runs on every instance, and hides its call from the check at startup. */
     protected final void aCallOnAStandbyReturnsTheMessage(String... properties) {
         clockJumps = true;
+        List<String> orders = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
         List<String> stored = new CopyOnWriteArrayList<>();
         CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
-        CompletableFuture<NotHolderException> refused = new CompletableFuture<>();
-        ListeningReplica standby;
         try (LeaderLease other = holdElsewhere()) {
-            standby = start(
-                    (lease, text) -> {
-                        try {
-                            service.join().call(() -> stored.add(text));
-                        } catch (NotHolderException e) {
-                            refused.complete(e);
-                            // The broker would use up its attempts before the takeover.
-                            waitFor(proceed);
-                            throw e;
-                        }
-                    },
+            ListeningReplica standby = start(
+                    (lease, text) -> service.join().call(() -> stored.add(text)),
                     context -> context.registerBean(LeaderOnlyService.class),
                     Stream.concat(Stream.of("lease.listeners="), Stream.of(properties))
                             .toArray(String[]::new));
             service.complete(standby.context().getBean(LeaderOnlyService.class));
-            publish("order");
-            await().until(() -> refused.isDone() || !standby.received().done().isEmpty());
+            orders.forEach(this::publish);
+
+            await().until(() -> !standby.container().isRunning());
             assertThat(standby.received().done()).isEmpty();
         }
-        await().until(() -> standby.listeners().stage() == Stage.STARTED);
-        proceed.countDown();
-        await().until(() -> stored.equals(List.of("order")));
+        await().untilAsserted(() -> assertThat(stored).containsExactlyInAnyOrderElementsOf(orders));
     }
 
     protected final ListeningReplica start(BiConsumer<LeaderLease, String> work, String... properties) {

@@ -22,6 +22,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.state.StateFenceException;
 import io.leasehold.store.LeaseStore;
@@ -43,6 +44,7 @@ import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbitmq.client.config.RabbitAmqpListenerContainerFactory;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer;
 import org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpMessageListener;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ApplicationEventPublisherAware;
 
 /** Spring AMQP's own container, with a client that is connected to nothing. */
@@ -140,6 +142,28 @@ class RabbitAmqpContainerTest {
         verify(deliver()).requeue();
         assertThat(advised).hasValue(1);
         assertThat(handled).hasValue(1);
+    }
+
+    @Test
+    void aCallOnAStandbyReturnsTheMessage() {
+        holdElsewhere();
+        CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
+        RabbitAmqpListenerContainer container = container(() -> service.join().refresh());
+        container.setDefaultRequeue(false);
+        try (Replica replica = Replica.start(store, context -> {
+            TestPropertyValues.of("lease.listeners=").applyTo(context);
+            context.registerBean(LeaderOnlyService.class);
+            context.registerBean("orders", RabbitAmqpListenerContainer.class, () -> container);
+        })) {
+            service.complete(replica.context().getBean(LeaderOnlyService.class));
+
+            verify(deliver()).requeue();
+            await().until(() -> !container.isRunning());
+
+            other.close();
+            await().until(() -> replica.listeners().running().contains("orders"));
+            verify(deliver()).accept();
+        }
     }
 
     @Test

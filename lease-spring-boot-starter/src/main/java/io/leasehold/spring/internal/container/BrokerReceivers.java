@@ -5,25 +5,38 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.listener.Receiver;
+import io.leasehold.spring.internal.runtime.Waits;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 
 /** Finds the containers of one broker that follow no lease. Thread-safe. */
 public abstract class BrokerReceivers implements Receiver.Finder {
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerReceivers.class);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
+
     private final ApplicationContext context;
     private final String source;
-    private final String frames;
+    private final List<String> frames;
+
+    /** These remain receivers, because their current consumers have no guard. */
+    private final Set<String> selected = ConcurrentHashMap.newKeySet();
 
     /**
      * @param source the name of the broker's {@link ListenerSource} bean
      * @param frames the package of its containers
      */
-    protected BrokerReceivers(ApplicationContext context, String source, String frames) {
+    protected BrokerReceivers(ApplicationContext context, String source, String... frames) {
         this.context = context;
         this.source = source;
-        this.frames = frames;
+        this.frames = List.of(frames);
     }
 
     /** Unknown unless the object is a container of this broker. */
@@ -33,13 +46,22 @@ public abstract class BrokerReceivers implements Receiver.Finder {
         return Delivery.of(destination, context.getEnvironment());
     }
 
+    /** Empty for a container that hides them, or that isn't of this broker. */
+    protected List<?> listenersOf(ListenerContainer container) {
+        return container instanceof ListenerOwner owner ? owner.listeners().toList() : List.of();
+    }
+
+    private Stream<ListenerContainer> containers() {
+        return context.getBean(source, ListenerSource.class).containers().map(ListenerContainer.class::cast);
+    }
+
     @Override
     public final Stream<Receiver> receivers() {
         ContextLeases leases = context.getBean(ContextLeases.class);
-        return context.getBean(source, ListenerSource.class)
-                .containers()
-                .filter(container -> container instanceof ListenerOwner && !leases.isFollowedBy(container))
-                .map(this::receiverOf);
+        return containers()
+                .filter(container -> selected.contains(container.name()) || !leases.isFollowedBy(container))
+                .map(this::receiverOf)
+                .filter(receiver -> !receiver.handlers().isEmpty());
     }
 
     private Receiver receiverOf(ListenerContainer container) {
@@ -47,9 +69,43 @@ public abstract class BrokerReceivers implements Receiver.Finder {
         return new Receiver(
                 container.name(),
                 deliveryOf(adapter.lifecycle()) == Delivery.SHARED ? Delivery.SHARED : Delivery.OWN_COPY,
-                adapter.startsByItself(),
-                List.of(frames),
-                ((ListenerOwner) container).listeners().toList(),
+                adapter.startsByItself() || adapter.lifecycle().isRunning(),
+                frames,
+                listenersOf(container),
                 List.of(container.name()));
+    }
+
+    @Override
+    public final List<String> frames() {
+        return frames;
+    }
+
+    @Override
+    public final Object revision() {
+        return containers()
+                .map(container -> List.of(container.name(), listenersOf(container)))
+                .toList();
+    }
+
+    /** The broker counts the attempts of a returned message, so the containers stop before it is returned. */
+    @Override
+    public final void select(List<Receiver> receivers, String lease) {
+        Set<String> names = receivers.stream().map(Receiver::name).collect(Collectors.toSet());
+        List<ContainerAdapter> containers = containers()
+                .filter(container -> names.contains(container.name()))
+                .map(ContainerAdapter.ACCESSOR::get)
+                .toList();
+        for (String name : names) {
+            if (selected.add(name)) {
+                LOG.warn(
+                        "The listener '{}' runs on every instance, and may have called a @LeaderOnly method that can't"
+                                + " run here. It follows the lease '{}' from now on, so that the leader gets its messages."
+                                + " Annotate it with @LeaderOnly, or add it to lease.listeners",
+                        name,
+                        lease);
+                context.getBean(ContextLeases.class).select(name, lease);
+            }
+        }
+        Waits.pollWhile(() -> containers.stream().anyMatch(ContainerAdapter::isRunning), STOP_TIMEOUT);
     }
 }

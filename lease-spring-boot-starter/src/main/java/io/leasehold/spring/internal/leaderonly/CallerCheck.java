@@ -57,14 +57,11 @@ public final class CallerCheck implements SetupCheck {
 
     @Override
     public void check(SetupProblems problems) {
+        callers.setFinders(beans.getBeanProvider(Receiver.Finder.class).stream().toList());
         if (silentMethods().isEmpty()) {
             return;
         }
-        List<Source> sources = beans.getBeanProvider(Receiver.Finder.class).stream()
-                .flatMap(finder -> finder.receivers()
-                        .map(receiver -> new Source(receiver, new HandlerMethods(receiver.handlers()), finder)))
-                .toList();
-        callers.setSources(sources);
+        List<Source> sources = callers.findSources();
         if (!NativeDetector.inNativeImage()) {
             sources.forEach(source -> checkSource(source, problems));
             clients.forEach(client -> checkClient(client, problems));

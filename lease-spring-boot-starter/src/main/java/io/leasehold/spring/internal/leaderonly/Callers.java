@@ -2,11 +2,14 @@ package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.listener.Receiver;
+import java.lang.StackWalker.Option;
 import java.lang.StackWalker.StackFrame;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.EventListener;
@@ -23,6 +26,16 @@ final class Callers {
             "org.springframework.web.reactive.function.server.",
             "org.springframework.web.reactive.result.",
             "reactor.netty.http.server.");
+
+    /** It runs a controller's {@code Callable}, but also the callbacks that the request calls when it has ended. */
+    private static final List<String> ASYNC_MANAGER =
+            List.of("org.springframework.web.context.request.async.WebAsyncManager");
+
+    private static final List<String> ENDED_REQUEST =
+            List.of("org.springframework.web.context.request.async.StandardServletAsyncWebRequest");
+
+    private static final StackWalker WALKER =
+            StackWalker.getInstance(Set.of(Option.SHOW_HIDDEN_FRAMES, Option.RETAIN_CLASS_REFERENCE));
 
     /** Event listeners, lifecycle beans and init methods don't answer the request that causes them. */
     private static final List<String> BOUNDARIES = List.of(
@@ -50,8 +63,12 @@ final class Callers {
         }
     }
 
+    private record Found(Object revision, List<Source> sources) {}
+
     private final Map<LeaderOnlyMethod, Boolean> silent = new ConcurrentHashMap<>();
-    private volatile List<Source> sources = List.of();
+    private final Map<Receiver.Finder, Found> found = new ConcurrentHashMap<>();
+    private final RequestFunctions requestFunctions = new RequestFunctions();
+    private volatile List<Receiver.Finder> finders = List.of();
 
     /** Whether a skipped call looks like a completed one. A job and an event listener are meant to be skipped. */
     static boolean isSkippedSilently(LeaderOnlyMethod annotated) {
@@ -63,8 +80,32 @@ final class Callers {
                 && !ListenerAnnotations.listensToRedisChannel(annotated.method());
     }
 
-    void setSources(List<Source> found) {
-        sources = found;
+    void setFinders(List<Receiver.Finder> all) {
+        finders = all;
+    }
+
+    /** Asks all finders again. */
+    List<Source> findSources() {
+        return finders.stream().flatMap(finder -> find(finder).stream()).toList();
+    }
+
+    private List<Source> find(Receiver.Finder finder) {
+        Found current = new Found(
+                finder.revision(),
+                finder.receivers()
+                        .map(receiver -> new Source(receiver, new HandlerMethods(receiver.handlers()), finder))
+                        .toList());
+        found.put(finder, current);
+        return current.sources;
+    }
+
+    /** Includes the containers that were created after the start. */
+    private List<Source> sourcesOf(Receiver.Finder finder, List<StackFrame> stack) {
+        Found known = found.get(finder);
+        if (hasAny(stack, finder.frames()) && (known == null || !known.revision.equals(finder.revision()))) {
+            return find(finder);
+        }
+        return known == null ? List.of() : known.sources;
     }
 
     /** Whether this thread would report a skipped call of the method as done. */
@@ -75,25 +116,35 @@ final class Callers {
         List<StackFrame> stack = stack();
         List<Source> delivering = delivering(annotated, stack);
         return delivering.isEmpty()
-                ? hasAny(stack, REQUESTS)
+                ? isInRequest(stack)
                 : delivering.stream().allMatch(source -> source.receiver.delivery() == Delivery.SHARED);
     }
 
-    /** Lets the broker that has called this thread redeliver its message. */
-    <E extends RuntimeException> E forRedelivery(E refusal) {
+    private boolean isInRequest(List<StackFrame> stack) {
+        return hasAny(stack, REQUESTS)
+                || (!hasAny(stack, ENDED_REQUEST) && (hasAny(stack, ASYNC_MANAGER) || requestFunctions.areOn(stack)));
+    }
+
+    /** Lets the broker that has called this thread deliver its message, and the later ones, to the leader. */
+    void leaveToLeader(LeaderOnlyMethod annotated, String lease, RuntimeException refusal) {
         List<StackFrame> stack = stack();
-        sources.stream()
-                .filter(source -> source.delivers(stack))
-                .map(Source::finder)
-                .distinct()
+        finders.stream()
+                .filter(finder -> hasAny(stack, finder.frames()))
                 .forEach(finder -> finder.markForRedelivery(refusal));
-        return refusal;
+        if (answerFor(annotated)) {
+            delivering(annotated, stack).stream()
+                    .collect(Collectors.groupingBy(
+                            Source::finder, Collectors.mapping(Source::receiver, Collectors.toList())))
+                    .forEach((finder, receivers) -> finder.select(receivers, lease));
+        }
     }
 
     /** The sources that may have made the call. A lambda on the stack doesn't show whose listener it is. */
     private List<Source> delivering(LeaderOnlyMethod annotated, List<StackFrame> stack) {
-        List<Source> possible =
-                sources.stream().filter(source -> source.delivers(stack)).toList();
+        List<Source> possible = finders.stream()
+                .flatMap(finder -> sourcesOf(finder, stack).stream())
+                .filter(source -> source.delivers(stack))
+                .toList();
         List<Source> certain =
                 possible.stream().filter(source -> source.hasHandlerOn(stack)).toList();
         return !certain.isEmpty()
@@ -105,9 +156,8 @@ final class Callers {
     }
 
     private static List<StackFrame> stack() {
-        return StackWalker.getInstance()
-                .walk((Stream<StackFrame> frames) ->
-                        frames.takeWhile(frame -> !isIn(frame, BOUNDARIES)).toList());
+        return WALKER.walk((Stream<StackFrame> frames) ->
+                frames.takeWhile(frame -> !isIn(frame, BOUNDARIES)).toList());
     }
 
     private static boolean hasAny(List<StackFrame> stack, List<String> prefixes) {

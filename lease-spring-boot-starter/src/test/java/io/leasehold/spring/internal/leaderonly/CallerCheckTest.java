@@ -11,6 +11,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.SetupOutcome;
@@ -35,6 +36,13 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.EventListener;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.stream.Consumer;
+import org.springframework.data.redis.connection.stream.MapRecord;
+import org.springframework.data.redis.connection.stream.ReadOffset;
+import org.springframework.data.redis.connection.stream.StreamOffset;
+import org.springframework.data.redis.stream.StreamMessageListenerContainer;
+import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamMessageListenerContainerOptions;
 import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
@@ -97,6 +105,13 @@ class CallerCheckTest {
                 .containsExactlyInAnyOrder("withLambda", "withAdapter", "pulsar");
         assertThat(SetupOutcome.problemsOf(containers.withPropertyValues("lease.listeners=withLambda,withAdapter")))
                 .hasSize(1);
+    }
+
+    @Test
+    void aRedisStreamIsRefusedIfAGroupReadsIt() {
+        assertThat(problemsWith(RedisStreams.class))
+                .map(problem -> problem.replaceAll("(?s).*Add '(\\w+)' to lease.listeners.*", "$1"))
+                .containsExactlyInAnyOrder("plain", "guarded");
     }
 
     @Test
@@ -252,6 +267,42 @@ class CallerCheckTest {
             AbstractPulsarMessageListenerContainer<?> container = mock();
             when(container.getContainerProperties()).thenReturn(properties);
             when(container.isAutoStartup()).thenReturn(true);
+            return container;
+        }
+    }
+
+    /** The application starts its containers, whose executor doesn't run their subscriptions. */
+    static class RedisStreams {
+        private static final StreamOffset<String> NEW = StreamOffset.create("orders", ReadOffset.lastConsumed());
+
+        @Bean
+        StreamMessageListenerContainer<?, ?> plain(LeaderOnlyService service) {
+            var container = started();
+            container.receive(Consumer.from("shop", "one"), NEW, entry -> service.store(entry.toString()));
+            return container;
+        }
+
+        @Bean
+        StreamMessageListenerContainer<?, ?> guarded(LeaderOnlyService service) {
+            var container = GuardedStreamMessageListenerContainer.of(started());
+            container.receive(Consumer.from("shop", "one"), NEW, entry -> service.store(entry.toString()));
+            return container;
+        }
+
+        @Bean
+        StreamMessageListenerContainer<?, ?> withoutGroup(LeaderOnlyService service) {
+            var container = started();
+            container.receive(NEW, entry -> service.store(entry.toString()));
+            return container;
+        }
+
+        private static StreamMessageListenerContainer<String, MapRecord<String, String, String>> started() {
+            var container = StreamMessageListenerContainer.create(
+                    mock(RedisConnectionFactory.class),
+                    StreamMessageListenerContainerOptions.builder()
+                            .executor(task -> {})
+                            .build());
+            container.start();
             return container;
         }
     }

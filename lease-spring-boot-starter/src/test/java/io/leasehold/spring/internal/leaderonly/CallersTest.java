@@ -16,8 +16,11 @@ import jakarta.annotation.PostConstruct;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -25,6 +28,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -35,12 +40,19 @@ import org.springframework.scheduling.annotation.AsyncConfigurer;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.test.web.servlet.MvcResult;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.context.request.async.DeferredResult;
+import org.springframework.web.reactive.function.server.RouterFunctions;
+import org.springframework.web.reactive.function.server.ServerRequest;
+import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** A call that can't run is skipped only if its return answers nobody. The application starts as a standby. */
 @NullMarked
@@ -96,6 +108,56 @@ class CallersTest {
             assertThat(post(handler)).isEqualTo(200);
             assertThat(runs).hasValue(1);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/lambda", "/reference", "/nested", "/future", "/callable", "/deferred"})
+    void aRequestFailsOnAnotherThreadToo(String path) throws Exception {
+        try (Replica replica = start()) {
+            LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
+            assertThat(postLater(service, path).getAsyncResult(60_000)).isInstanceOf(NotHolderException.class);
+
+            other.close();
+            await().until(() -> service.offer("order").isPresent());
+            assertThat(postLater(service, path).getAsyncResult(60_000)).isEqualTo("done");
+        }
+    }
+
+    @Test
+    void aFunctionalEndpointFailsOnAnotherThreadToo() {
+        try (Replica replica = start()) {
+            LaterResponses handler = new LaterResponses(replica.context().getBean(LeaderOnlyService.class));
+
+            WebTestClient.bindToRouterFunction(
+                            RouterFunctions.route().POST(handler::functional).build())
+                    .configureClient()
+                    .responseTimeout(Duration.ofMinutes(1))
+                    .build()
+                    .post()
+                    .exchange()
+                    .expectStatus()
+                    .is5xxServerError();
+        }
+    }
+
+    @Test
+    void aRequestsTimerAndItsCompletionCallbackAreSkipped() throws Exception {
+        try (Replica replica = start()) {
+            LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
+            assertThat(postLater(service, "/timer").getAsyncResult(60_000)).isEqualTo("done");
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(2);
+
+            Objects.requireNonNull(postLater(service, "/callback").getRequest().getAsyncContext())
+                    .complete();
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(3);
+        }
+    }
+
+    private static MvcResult postLater(LeaderOnlyService service, String path) throws Exception {
+        return MockMvcBuilders.standaloneSetup(new LaterResponses(service))
+                .build()
+                .perform(MockMvcRequestBuilders.post(path))
+                .andReturn();
     }
 
     @Test
@@ -203,6 +265,80 @@ class CallersTest {
         @PostMapping("/orders")
         void post() {
             handler.run();
+        }
+    }
+
+    @RestController
+    record LaterResponses(LeaderOnlyService service) {
+        @PostMapping("/lambda")
+        Mono<String> lambda() {
+            return Mono.fromRunnable(() -> service.store("order"))
+                    .subscribeOn(Schedulers.boundedElastic())
+                    .thenReturn("done");
+        }
+
+        @PostMapping("/reference")
+        Mono<String> reference() {
+            return Mono.just("order")
+                    .publishOn(Schedulers.boundedElastic())
+                    .doOnNext(service::store)
+                    .thenReturn("done");
+        }
+
+        @PostMapping("/nested")
+        Mono<String> nested() {
+            return Flux.just("order")
+                    .flatMap(order ->
+                            Mono.fromRunnable(() -> service.store(order)).subscribeOn(Schedulers.boundedElastic()))
+                    .then(Mono.just("done"));
+        }
+
+        @PostMapping("/future")
+        CompletableFuture<String> future() {
+            return CompletableFuture.runAsync(() -> service.store("order")).thenApply(nothing -> "done");
+        }
+
+        @PostMapping("/callable")
+        Callable<String> callable() {
+            return () -> {
+                service.store("order");
+                return "done";
+            };
+        }
+
+        @PostMapping("/deferred")
+        DeferredResult<String> deferred() {
+            DeferredResult<String> result = new DeferredResult<>();
+            ForkJoinPool.commonPool().execute(() -> {
+                try {
+                    service.store("order");
+                    result.setResult("done");
+                } catch (RuntimeException e) {
+                    result.setErrorResult(e);
+                }
+            });
+            return result;
+        }
+
+        @PostMapping("/timer")
+        Mono<String> timer() {
+            return Flux.interval(Duration.ofMillis(1))
+                    .take(2)
+                    .doOnNext(tick -> service.refresh())
+                    .then(Mono.just("done"));
+        }
+
+        @PostMapping("/callback")
+        DeferredResult<String> callback() {
+            DeferredResult<String> result = new DeferredResult<>();
+            result.onCompletion(() -> service.refresh());
+            return result;
+        }
+
+        Mono<ServerResponse> functional(ServerRequest request) {
+            return Mono.fromRunnable(() -> service.store(request.path()))
+                    .subscribeOn(Schedulers.boundedElastic())
+                    .then(ServerResponse.ok().build());
         }
     }
 
