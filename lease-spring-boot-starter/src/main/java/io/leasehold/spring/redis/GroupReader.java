@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.data.redis.connection.stream.ByteRecord;
 import org.springframework.data.redis.connection.stream.ReadOffset;
 import org.springframework.data.redis.connection.stream.RecordId;
@@ -44,7 +45,8 @@ final class GroupReader {
     private final Deque<RecordId> waiting = new ArrayDeque<>();
 
     private final Set<RecordId> returned = new HashSet<>();
-    private @Nullable Long nextLookupNs;
+    private volatile @Nullable Long nextLookupNs;
+    private boolean readsReturned;
     private boolean warned;
 
     private GroupReader(ReturnedEntries entries, Supplier<@Nullable RedisStreamContainer> guard) {
@@ -82,39 +84,52 @@ final class GroupReader {
         // An error handler that throws ends the previous read early.
         returnWaiting();
         returned.clear();
-        ByteRecord taken = takeReturned();
-        List<ByteRecord> read = taken != null ? List.of(taken) : newEntries.get();
+        readsReturned = false;
+        List<ByteRecord> taken = takeReturned();
+        List<ByteRecord> read = taken.isEmpty() ? newEntries.get() : taken;
+        readsReturned = !taken.isEmpty();
         read.forEach(entry -> waiting.add(entry.getId()));
         return read;
     }
 
-    /** Only a timeout fails the read, so that an outage is noticed as early as without the lookup. */
-    private @Nullable ByteRecord takeReturned() {
+    /** An outage fails the read, which would otherwise wait for a second timeout. A missing permission doesn't. */
+    private List<ByteRecord> takeReturned() {
         RedisStreamContainer follower = guard.get();
         if (follower == null || !follower.isAtWork()) {
-            return null;
+            return List.of();
         }
-        long begunNs = follower.runtime().nowNs();
-        if (nextLookupNs != null && begunNs - nextLookupNs < 0) {
-            return null;
+        long nowNs = follower.runtime().nowNs();
+        Long dueNs = nextLookupNs;
+        if (dueNs != null && nowNs - dueNs < 0) {
+            return List.of();
         }
+        nextLookupNs = nowNs + LOOKUP_INTERVAL.toNanos();
         try {
-            ByteRecord taken = entries.take(follower.leaseName());
-            nextLookupNs = taken != null ? begunNs : begunNs + LOOKUP_INTERVAL.toNanos();
+            List<ByteRecord> taken = entries.take(follower.leaseName());
+            if (!taken.isEmpty()) {
+                lookNext();
+            }
             return taken;
         } catch (RuntimeException e) {
-            // The lookup's connection may be the only dead one, so it gets a tenth of the time at most.
-            long tookNs = follower.runtime().nowNs() - begunNs;
-            nextLookupNs = begunNs + Math.max(LOOKUP_INTERVAL.toNanos(), 10 * tookNs);
-            if (StreamSubscriber.isTimeout(e)) {
+            if (e instanceof DataAccessResourceFailureException || StreamSubscriber.isTimeout(e)) {
                 throw e;
             }
             if (!warned) {
                 warned = true;
                 LOG.warn("Listener {} can't look for returned entries of {}; retrying", follower.name(), entries, e);
             }
-            return null;
+            return List.of();
         }
+    }
+
+    /** Makes the next read begin with the returned entries. Any thread may call this. */
+    void lookNext() {
+        nextLookupNs = null;
+    }
+
+    /** Each bad entry of one read would otherwise cancel the subscription again, until the leader offers its lease. */
+    boolean goesOnAfterFailure() {
+        return readsReturned && entries.keepsFailed();
     }
 
     /** Notes that the container is at this entry. Returns false if the entry was returned. */
@@ -144,7 +159,7 @@ final class GroupReader {
         if (follower != null && !waiting.isEmpty()) {
             List<RecordId> ids = new ArrayList<>(waiting);
             returned.addAll(ids);
-            nextLookupNs = null;
+            lookNext();
             send(follower, ids, follower.runtime().nowNs(), true);
         }
         waiting.clear();

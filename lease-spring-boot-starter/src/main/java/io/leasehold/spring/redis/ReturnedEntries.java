@@ -14,9 +14,11 @@ import org.slf4j.LoggerFactory;
 import org.springframework.data.domain.Range;
 import org.springframework.data.redis.connection.RedisStreamCommands;
 import org.springframework.data.redis.connection.RedisStreamCommands.XClaimOptions;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.stream.ByteRecord;
 import org.springframework.data.redis.connection.stream.Consumer;
 import org.springframework.data.redis.connection.stream.PendingMessage;
+import org.springframework.data.redis.connection.stream.PendingMessages;
 import org.springframework.data.redis.connection.stream.RecordId;
 import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.RedisTemplate;
@@ -51,6 +53,11 @@ final class ReturnedEntries {
         return Consumer.from(reader.getGroup(), "leasehold:" + lease);
     }
 
+    /** Whether an entry that fails stays pending for the subscription's consumer. */
+    boolean keepsFailed() {
+        return !acknowledgesAtRead;
+    }
+
     /** @param ids in the order of the stream */
     void add(String lease, List<RecordId> ids) {
         String owner = consumerOf(lease).getName();
@@ -59,10 +66,8 @@ final class ReturnedEntries {
             return;
         }
         Set<RecordId> unhandled = new HashSet<>(ids);
-        Range<String> range =
-                Range.closed(ids.get(0).getValue(), ids.get(ids.size() - 1).getValue());
         // During a freeze, the application's recovery may have claimed an entry, or read it again.
-        List<RecordId> untouched = pending(reader, range, Integer.MAX_VALUE).stream()
+        List<RecordId> untouched = pending(reader, rangeOf(ids)).stream()
                 .filter(entry -> unhandled.contains(entry.getId()) && entry.getTotalDeliveryCount() <= 1)
                 .map(PendingMessage::getId)
                 .toList();
@@ -71,63 +76,80 @@ final class ReturnedEntries {
         }
     }
 
-    /** Leaves the oldest entry as a read of the subscription would. Null if there is none, or another thread is taking one. */
-    @Nullable
-    ByteRecord take(String lease) {
+    /**
+     * Takes the entries of the return that has the oldest one, and leaves them as a read of the subscription would. Empty if there
+     * are none, or another thread is taking them.
+     */
+    List<ByteRecord> take(String lease) {
         Consumer owner = consumerOf(lease);
-        List<Object> taken = List.of(HexFormat.of().formatHex(key), owner);
-        if (!BEING_TAKEN.add(taken)) {
-            return null;
+        List<Object> subject = List.of(HexFormat.of().formatHex(key), owner);
+        if (!BEING_TAKEN.add(subject)) {
+            return List.of();
         }
         try {
-            return takeOldest(owner);
+            List<PendingMessage> all = pending(owner, Range.unbounded());
+            if (all.isEmpty()) {
+                return List.of();
+            }
+            Duration idle = all.get(0).getElapsedTimeSinceLastDelivery();
+            return take(
+                    all.stream()
+                            .takeWhile(entry ->
+                                    entry.getElapsedTimeSinceLastDelivery().equals(idle))
+                            .map(PendingMessage::getId)
+                            .toList(),
+                    idle);
         } finally {
-            BEING_TAKEN.remove(taken);
+            BEING_TAKEN.remove(subject);
         }
     }
 
-    /** Each round removes an entry from the consumer, or finds that another client has. */
-    private @Nullable ByteRecord takeOldest(Consumer owner) {
-        while (true) {
-            List<PendingMessage> oldest = pending(owner, Range.unbounded(), 1);
-            if (oldest.isEmpty()) {
-                return null;
-            }
-            RecordId id = oldest.get(0).getId();
-            List<ByteRecord> found = execute(redis -> redis.xRange(key, Range.just(id.getValue())));
-            if (found.isEmpty()) {
-                LOG.warn("The entry {} was deleted from its stream while it was pending for {}", id, owner);
-                acknowledge(id);
-            } else if (acknowledgesAtRead ? acknowledge(id) : claimUnchanged(oldest.get(0))) {
-                return found.get(0);
-            }
+    /** Another client's claim resets an entry's idle time, so only one of the two gets the entry. */
+    private List<ByteRecord> take(List<RecordId> ids, Duration idle) {
+        List<ByteRecord> stored = execute(redis -> redis.xRange(key, rangeOf(ids)));
+        Set<RecordId> deleted = new HashSet<>(ids);
+        stored.forEach(entry -> deleted.remove(entry.getId()));
+        if (!deleted.isEmpty()) {
+            LOG.warn("{} returned entries of {} were deleted before they were handled", deleted.size(), this);
+            acknowledge(deleted);
         }
+        Set<RecordId> claimed = new HashSet<>(
+                claim(reader.getName(), XClaimOptions.minIdle(idle).ids(ids)));
+        if (acknowledgesAtRead && !claimed.isEmpty()) {
+            acknowledge(claimed);
+        }
+        return stored.stream().filter(entry -> claimed.contains(entry.getId())).toList();
     }
 
-    /** Another client's claim resets the idle time, so only one of the two succeeds. */
-    private boolean claimUnchanged(PendingMessage entry) {
-        return claim(
-                reader.getName(),
-                XClaimOptions.minIdle(entry.getElapsedTimeSinceLastDelivery()).ids(entry.getId()));
+    private static Range<String> rangeOf(List<RecordId> ids) {
+        return Range.closed(ids.get(0).getValue(), ids.get(ids.size() - 1).getValue());
     }
 
     /** Doesn't count as a delivery. */
-    private boolean claim(String owner, XClaimOptions options) {
-        return !execute(redis -> redis.xClaimJustId(key, reader.getGroup(), owner, options))
-                .isEmpty();
+    private List<RecordId> claim(String owner, XClaimOptions options) {
+        return execute(redis -> redis.xClaimJustId(key, reader.getGroup(), owner, options));
     }
 
-    private boolean acknowledge(RecordId id) {
-        return execute(redis -> redis.xAck(key, reader.getGroup(), id)) > 0;
+    private void acknowledge(Set<RecordId> ids) {
+        execute(redis -> redis.xAck(key, reader.getGroup(), ids.toArray(RecordId[]::new)));
     }
 
-    private List<PendingMessage> pending(Consumer owner, Range<String> range, long count) {
-        return execute(redis -> redis.xPending(key, owner, range, count)).toList();
+    private List<PendingMessage> pending(Consumer owner, Range<String> range) {
+        PendingMessages found = execute(redis -> redis.xPending(key, owner, range, (long) Integer.MAX_VALUE));
+        return found.toList();
     }
 
+    /** Lettuce's shared connection would hold a command during an outage. A pipeline fails at once, as a blocking read does. */
+    @SuppressWarnings("unchecked")
     private <T> T execute(Function<RedisStreamCommands, @Nullable T> command) {
-        return Objects.requireNonNull(
-                template.execute((RedisCallback<T>) connection -> command.apply(connection.streamCommands())));
+        return Objects.requireNonNull(template.execute((RedisCallback<T>) connection -> {
+            if (!(template.getConnectionFactory() instanceof LettuceConnectionFactory)) {
+                return command.apply(connection.streamCommands());
+            }
+            connection.openPipeline();
+            var unused = command.apply(connection.streamCommands());
+            return (T) connection.closePipeline().get(0);
+        }));
     }
 
     @Override

@@ -63,6 +63,9 @@ final class StreamSubscriber {
         failure = null;
         endedByTimeout = false;
         forgetErrors();
+        if (reader != null) {
+            reader.lookNext();
+        }
     }
 
     void forgetErrors() {
@@ -100,7 +103,8 @@ final class StreamSubscriber {
             copy = copy.errorHandler(request.getErrorHandler());
         }
         return copy.cancelOnError(error -> {
-                    boolean cancels = request.getCancelSubscriptionOnError().test(error);
+                    boolean cancels = request.getCancelSubscriptionOnError().test(error)
+                            && (reader == null || !reader.goesOnAfterFailure());
                     if (cancels) {
                         failed(error);
                     } else {

@@ -236,6 +236,36 @@ class ReturnedEntriesTest {
         await().until(() -> pending().equals(mode == Acknowledgement.AUTOMATIC ? Map.of() : Map.of("instance 0", 1L)));
     }
 
+    @Test
+    void theBadEntriesOfOneReadCancelTheSubscriptionOnce() {
+        add(IntStream.range(0, 10).mapToObj(number -> "bad " + number).toArray(String[]::new));
+        add("good");
+
+        Replica leader = start(Acknowledgement.BY_LISTENER, text -> {
+            if (text.startsWith("bad")) {
+                throw new IllegalStateException("fails");
+            }
+        });
+
+        assertHandled("good");
+        assertThat(begun).doesNotHaveDuplicates();
+        assertThat(leader.listeners().startFailures()).isOne();
+    }
+
+    /** A job that claims idle entries would otherwise handle the later ones too. */
+    @Test
+    void theLeaderTakesAllEntriesOfAReturnAtOnce() {
+        add("a", "b", "c");
+        failInAHandOver(Acknowledgement.BY_LISTENER, "a");
+        assertThat(pending()).isEqualTo(Map.of("leasehold:orders", 3L));
+        CompletableFuture<Map<String, Long>> atFirstEntry = new CompletableFuture<>();
+
+        start(Acknowledgement.BY_LISTENER, text -> atFirstEntry.complete(pending()));
+
+        assertHandled("a", "b", "c");
+        assertThat(atFirstEntry).isCompletedWithValue(Map.of("instance 1", 3L));
+    }
+
     /** The leader's term expires while its listener runs, and another instance takes over. */
     private Replica freezeAt(String text, Acknowledgement mode) {
         Replica frozen = start(mode, each -> proceed.join());
