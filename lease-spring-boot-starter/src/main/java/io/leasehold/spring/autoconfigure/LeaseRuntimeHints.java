@@ -59,18 +59,24 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager",
             "org.hibernate.internal.SessionImpl", "isDirty");
 
-    /** The private fields that the starter needs in a running application, keyed by their declaring type. */
-    private static final Map<String, String> FIELDS = Map.of(
-            "com.google.cloud.pubsub.v1.Subscriber", "streamingSubscriberConnections",
-            "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory", "delegate",
-            "com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory", "flowControlSettingsMap",
-            "io.lettuce.core.RedisClient", "redisURI",
-            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer", "template",
-            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer$TaskSubscription", "task",
-            "org.springframework.data.redis.stream.StreamPollTask", "readFunction",
-            "org.springframework.integration.context.IntegrationObjectSupport", "taskScheduler",
-            "org.springframework.integration.endpoint.AbstractPollingEndpoint", "taskExecutor",
-            "org.springframework.jms.listener.AbstractPollingMessageListenerContainer", "transactionManager");
+    /** The private fields that the starter needs in a running application, each as {@code type#field}. */
+    private static final List<String> FIELDS = List.of(
+            "com.google.cloud.pubsub.v1.Subscriber#streamingSubscriberConnections",
+            "com.google.cloud.spring.autoconfigure.trace.pubsub.TracingSubscriberFactory#delegate",
+            "com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory#flowControlSettingsMap",
+            "io.lettuce.core.RedisClient#redisURI",
+            "org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer#queues",
+            "org.springframework.amqp.rabbitmq.client.listener.RabbitAmqpListenerContainer#queues",
+            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer#subscriptions",
+            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer#template",
+            "org.springframework.data.redis.stream.DefaultStreamMessageListenerContainer$TaskSubscription#task",
+            "org.springframework.data.redis.stream.StreamPollTask#listener",
+            "org.springframework.data.redis.stream.StreamPollTask#pollState",
+            "org.springframework.data.redis.stream.StreamPollTask#readFunction",
+            "org.springframework.data.redis.stream.StreamPollTask$PollState#consumer",
+            "org.springframework.integration.context.IntegrationObjectSupport#taskScheduler",
+            "org.springframework.integration.endpoint.AbstractPollingEndpoint#taskExecutor",
+            "org.springframework.jms.listener.AbstractPollingMessageListenerContainer#transactionManager");
 
     /** Types that the starter calls by reflection, because they differ between versions of Spring Boot. */
     private static final List<String> VERSIONED_TYPES = List.of(
@@ -110,7 +116,9 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 .forEach(name -> hints.proxies().registerJdkProxy(TypeReference.of(name)));
         GETTERS.forEach((name, getter) -> reflection.registerTypeIfPresent(
                 loader, name, type -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
-        FIELDS.forEach((name, field) -> reflection.registerTypeIfPresent(loader, name, type -> type.withField(field)));
+        FIELDS.stream()
+                .map(field -> field.split("#", 2))
+                .forEach(field -> reflection.registerTypeIfPresent(loader, field[0], type -> type.withField(field[1])));
         reflection.registerTypeIfPresent(
                 loader,
                 "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter",

@@ -85,23 +85,27 @@ final class HandlerCheck {
         boolean mayWait = Stream.of(method, owner)
                 .flatMap(element -> Stream.of(element.getAnnotations()))
                 .anyMatch(each -> each.annotationType().getSimpleName().equals("Transactional"));
-        boolean onlyStartsWork = !mayWait
-                && calls.stream()
-                        .allMatch(call -> isLate(call, owner)
-                                || (call.use() == Use.RESULT && onlyConverts(call.method(), DEPTH)));
+        boolean onlyStartsWork = !mayWait && calls.stream().allMatch(call -> isLate(call, owner) || isConversion(call));
         return statements.stream()
                 .filter(call -> isLazy(call) || onlyStartsWork || (calls.size() == 1 && !mayWait))
                 .flatMap(call -> unfinished(call, owner, depth - 1).stream())
                 .findFirst();
     }
 
-    /** Whether the application's method, with all that it calls, only builds an object.  An annotation may add work. */
+    /** A bean's method could store the message in a field, or be overridden. */
+    private boolean isConversion(Call call) {
+        return call.use() == Use.RESULT
+                && (Modifier.isStatic(call.method().getModifiers())
+                        || call.owner().isRecord())
+                && onlyConverts(call.method(), DEPTH);
+    }
+
+    /** Whether the application's method, with all that it calls, only builds an object. */
     private boolean onlyConverts(Method method, int depth) {
         Class<?> owner = method.getDeclaringClass();
         return depth > 0
                 && !Modifier.isAbstract(method.getModifiers())
                 && MethodCalls.rootPackageOf(owner).equals(application)
-                && (Modifier.isStatic(method.getModifiers()) || method.getAnnotations().length == 0)
                 && MethodCalls.in(method).stream().noneMatch(call -> call.use() == Use.FUNCTION)
                 && workIn(method).stream().allMatch(call -> onlyConverts(call.method(), depth - 1));
     }

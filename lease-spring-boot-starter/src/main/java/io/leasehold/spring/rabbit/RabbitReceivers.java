@@ -3,8 +3,10 @@ package io.leasehold.spring.rabbit;
 import io.leasehold.spring.internal.container.BrokerReceivers;
 import io.leasehold.spring.internal.listener.Delivery;
 import io.leasehold.spring.internal.setup.PrivateFields;
+import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.context.ApplicationContext;
 
@@ -21,14 +23,21 @@ final class RabbitReceivers extends BrokerReceivers {
 
     @Override
     public Delivery deliveryOf(Object container) {
-        String[] names = container instanceof AbstractMessageListenerContainer known
-                ? known.getQueueNames()
-                : PrivateFields.read(container, "queues") instanceof String[] ofAmqp10 ? ofAmqp10 : new String[0];
-        return Delivery.ofAll(Stream.of(names).map(this::ofQueue));
+        // The container's own queue objects needn't be beans.
+        Object own = PrivateFields.read(container, "queues");
+        Stream<Queue> all = own instanceof String[] ofAmqp10
+                ? Stream.of(ofAmqp10).map(Queue::new)
+                : container instanceof AbstractMessageListenerContainer && own instanceof List<?> list
+                        ? list.stream().map(Queue.class::cast)
+                        : Stream.empty();
+        return Delivery.ofAll(all.map(this::ofQueue));
     }
 
-    private Delivery ofQueue(String name) {
-        return queues.isTemporary(name) || queues.isStream(name) ? Delivery.OWN_COPY : byName(name);
+    private Delivery ofQueue(Queue queue) {
+        String name = queue.getActualName();
+        return queue.isExclusive() || queue.isAutoDelete() || queues.isTemporary(name) || queues.isStream(name)
+                ? Delivery.OWN_COPY
+                : byName(name);
     }
 
     /** Requeues the message even if the container discards or dead-letters failures. */

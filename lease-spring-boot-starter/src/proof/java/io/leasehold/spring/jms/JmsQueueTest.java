@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.ListenerContract;
 import io.leasehold.spring.support.ListeningReplica;
 import jakarta.jms.ConnectionFactory;
 import jakarta.jms.JMSException;
 import jakarta.jms.Message;
 import jakarta.jms.MessageListener;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +39,40 @@ class JmsQueueTest extends ListenerContract {
     @Test
     void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
         aCallOnAStandbyReturnsTheMessage();
+    }
+
+    @Test
+    void aRefusedCallSelectsNoContainerThatIsSwitchedOffAndAllowsARestart() {
+        CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
+        ListeningReplica standby;
+        try (LeaderLease other = holdElsewhere()) {
+            standby = startWith(
+                    context -> {
+                        context.registerBean(LeaderOnlyService.class);
+                        for (String name : List.of("own", "off")) {
+                            context.registerBean(name, DefaultMessageListenerContainer.class, () -> {
+                                DefaultMessageListenerContainer container = container(
+                                        context.getBean(ConnectionFactory.class),
+                                        destination() + "-" + name,
+                                        message -> service.join().refresh());
+                                container.setSessionTransacted(false);
+                                container.setAutoStartup(name.equals("own"));
+                                return container;
+                            });
+                        }
+                    },
+                    "lease.listeners=orders");
+            service.complete(standby.context().getBean(LeaderOnlyService.class));
+            JMS.publish(destination() + "-own", "order");
+            await().until(() -> standby.listeners().stopped().contains("own"));
+
+            standby.context().stop();
+            standby.context().start();
+        }
+
+        await().untilAsserted(
+                        () -> assertThat(standby.listeners().running()).containsExactlyInAnyOrder("orders", "own"));
+        assertThat(standby.listeners().stopped()).isEmpty();
     }
 
     @Test

@@ -31,6 +31,7 @@ import org.springframework.amqp.core.AmqpAdmin;
 import org.springframework.amqp.core.BatchMessageListener;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageListener;
+import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.listener.FatalListenerExecutionException;
 import org.springframework.amqp.rabbit.annotation.Exchange;
 import org.springframework.amqp.rabbit.annotation.QueueBinding;
@@ -49,6 +50,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 
@@ -64,28 +66,28 @@ class RabbitTest extends ListenerContract {
         aCallOnAStandbyReturnsTheMessage("spring.rabbitmq.listener.simple.default-requeue-rejected=false");
     }
 
+    /** The queue is no bean, and a stop of its container would delete it. */
     @Test
-    void aContainerThatIsCreatedLaterLosesNoCallOnAStandby() {
-        String queue = destination() + "-own";
-        RABBIT.publish(queue, "order", 20);
-        AtomicInteger stored = new AtomicInteger();
-        try (LeaderLease other = holdElsewhere()) {
-            ListeningReplica standby =
-                    startWith(context -> context.registerBean(LeaderOnlyService.class), "lease.listeners=orders");
-            LeaderOnlyService service = standby.context().getBean(LeaderOnlyService.class);
-            SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
-            endpoint.setId("tenant");
-            endpoint.setQueueNames(queue);
-            endpoint.setMessageListener(message -> service.call(stored::incrementAndGet));
+    void aStandbySkipsTheMessagesOfALateContainersOwnQueue() {
+        holdElsewhere();
+        ListeningReplica standby =
+                startWith(context -> context.registerBean(LeaderOnlyService.class), "lease.listeners=orders");
+        ApplicationContext context = standby.context();
+        String queue = destination() + "-cache";
+        context.getBean(AmqpAdmin.class).declareQueue(new Queue(queue, false, true, true));
+        SimpleRabbitListenerEndpoint endpoint = new SimpleRabbitListenerEndpoint();
+        endpoint.setId("cache");
+        endpoint.setQueueNames(queue);
+        endpoint.setMessageListener(
+                message -> context.getBean(LeaderOnlyService.class).refresh());
+        context.getBean(RabbitListenerEndpointRegistry.class)
+                .registerListenerContainer(endpoint, context.getBean(SimpleRabbitListenerContainerFactory.class), true);
 
-            standby.context()
-                    .getBean(RabbitListenerEndpointRegistry.class)
-                    .registerListenerContainer(
-                            endpoint, standby.context().getBean(SimpleRabbitListenerContainerFactory.class), true);
-
-            await().until(() -> standby.listeners().stopped().contains("tenant"));
+        for (int i = 0; i < 5; i++) {
+            context.getBean(RabbitTemplate.class).convertAndSend(queue, "item " + i);
         }
-        await().untilAsserted(() -> assertThat(stored).hasValue(20));
+
+        await().until(() -> standby.listeners().skippedCalls() == 5);
     }
 
     /** An exception would requeue each message for as long as the instance stands by. */

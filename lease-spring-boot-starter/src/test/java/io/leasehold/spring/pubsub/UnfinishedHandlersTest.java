@@ -186,6 +186,15 @@ class UnfinishedHandlersTest {
                             orders.notifyLater(text);
                         })),
                 accepted("notify of the result", (t, orders) -> of(t, text -> orders.notifyLater(orders.save(text)))),
+                accepted("an overridden method", (t, orders) -> {
+                    Row store = new Row() {
+                        @Override
+                        String keep(String kept) {
+                            return orders.save(kept);
+                        }
+                    };
+                    return of(t, text -> orders.notifyLater(store.keep(text)));
+                }),
                 accepted("a transaction that waits", (t, orders) -> of(t, orders::publishInTransaction)),
                 accepted(
                         "a builder that is a Publisher",
@@ -274,6 +283,10 @@ class UnfinishedHandlersTest {
             Row row = new Row();
             row.setText(text.trim());
             return row;
+        }
+
+        String keep(String kept) {
+            return kept;
         }
 
         void setText(String text) {

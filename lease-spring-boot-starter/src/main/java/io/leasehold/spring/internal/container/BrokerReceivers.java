@@ -8,26 +8,18 @@ import io.leasehold.spring.internal.listener.Receiver;
 import io.leasehold.spring.internal.runtime.Waits;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
 
 /** Finds the containers of one broker that follow no lease. Thread-safe. */
 public abstract class BrokerReceivers implements Receiver.Finder {
-    private static final Logger LOG = LoggerFactory.getLogger(BrokerReceivers.class);
+
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
     private final String source;
     private final List<String> frames;
-
-    /** These remain receivers, because their current consumers have no guard. */
-    private final Set<String> selected = ConcurrentHashMap.newKeySet();
 
     /**
      * @param source the name of the broker's {@link ListenerSource} bean
@@ -59,7 +51,7 @@ public abstract class BrokerReceivers implements Receiver.Finder {
     public final Stream<Receiver> receivers() {
         ContextLeases leases = context.getBean(ContextLeases.class);
         return containers()
-                .filter(container -> selected.contains(container.name()) || !leases.isFollowedBy(container))
+                .filter(container -> !leases.isFollowedBy(container))
                 .map(this::receiverOf)
                 .filter(receiver -> !receiver.handlers().isEmpty());
     }
@@ -80,32 +72,19 @@ public abstract class BrokerReceivers implements Receiver.Finder {
         return frames;
     }
 
-    @Override
-    public final Object revision() {
-        return containers()
-                .map(container -> List.of(container.name(), listenersOf(container)))
-                .toList();
-    }
-
     /** The broker counts the attempts of a returned message, so the containers stop before it is returned. */
     @Override
-    public final void select(List<Receiver> receivers, String lease) {
-        Set<String> names = receivers.stream().map(Receiver::name).collect(Collectors.toSet());
-        List<ContainerAdapter> containers = containers()
-                .filter(container -> names.contains(container.name()))
+    public final void select(List<Receiver> receivers) {
+        ContextLeases leases = context.getBean(ContextLeases.class);
+        List<ContainerAdapter> running = containers()
+                .filter(container ->
+                        receivers.stream().anyMatch(each -> each.name().equals(container.name())))
                 .map(ContainerAdapter.ACCESSOR::get)
+                .filter(ContainerAdapter::isRunning)
                 .toList();
-        for (String name : names) {
-            if (selected.add(name)) {
-                LOG.warn(
-                        "The listener '{}' runs on every instance, and may have called a @LeaderOnly method that can't"
-                                + " run here. It follows the lease '{}' from now on, so that the leader gets its messages."
-                                + " Annotate it with @LeaderOnly, or add it to lease.listeners",
-                        name,
-                        lease);
-                context.getBean(ContextLeases.class).select(name, lease);
-            }
+        if (!running.isEmpty()
+                && leases.select(running.stream().map(ContainerAdapter::name).toList())) {
+            Waits.pollWhile(() -> running.stream().anyMatch(ContainerAdapter::isRunning), STOP_TIMEOUT);
         }
-        Waits.pollWhile(() -> containers.stream().anyMatch(ContainerAdapter::isRunning), STOP_TIMEOUT);
     }
 }

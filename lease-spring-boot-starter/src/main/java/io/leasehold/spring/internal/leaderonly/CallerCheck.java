@@ -57,11 +57,12 @@ public final class CallerCheck implements SetupCheck {
 
     @Override
     public void check(SetupProblems problems) {
-        callers.setFinders(beans.getBeanProvider(Receiver.Finder.class).stream().toList());
+
         if (silentMethods().isEmpty()) {
             return;
         }
-        List<Source> sources = callers.findSources();
+        List<Source> sources = callers.findSources(
+                beans.getBeanProvider(Receiver.Finder.class).stream().toList());
         if (!NativeDetector.inNativeImage()) {
             sources.forEach(source -> checkSource(source, problems));
             clients.forEach(client -> checkClient(client, problems));

@@ -63,12 +63,11 @@ final class Callers {
         }
     }
 
-    private record Found(Object revision, List<Source> sources) {}
-
     private final Map<LeaderOnlyMethod, Boolean> silent = new ConcurrentHashMap<>();
-    private final Map<Receiver.Finder, Found> found = new ConcurrentHashMap<>();
+
     private final RequestFunctions requestFunctions = new RequestFunctions();
     private volatile List<Receiver.Finder> finders = List.of();
+    private volatile List<Source> sources = List.of();
 
     /** Whether a skipped call looks like a completed one. A job and an event listener are meant to be skipped. */
     static boolean isSkippedSilently(LeaderOnlyMethod annotated) {
@@ -80,32 +79,19 @@ final class Callers {
                 && !ListenerAnnotations.listensToRedisChannel(annotated.method());
     }
 
-    void setFinders(List<Receiver.Finder> all) {
-        finders = all;
-    }
-
-    /** Asks all finders again. */
-    List<Source> findSources() {
-        return finders.stream().flatMap(finder -> find(finder).stream()).toList();
-    }
-
-    private List<Source> find(Receiver.Finder finder) {
-        Found current = new Found(
-                finder.revision(),
-                finder.receivers()
-                        .map(receiver -> new Source(receiver, new HandlerMethods(receiver.handlers()), finder))
-                        .toList());
-        found.put(finder, current);
-        return current.sources;
-    }
-
-    /** Includes the containers that were created after the start. */
-    private List<Source> sourcesOf(Receiver.Finder finder, List<StackFrame> stack) {
-        Found known = found.get(finder);
-        if (hasAny(stack, finder.frames()) && (known == null || !known.revision.equals(finder.revision()))) {
-            return find(finder);
+    /**
+     * Finds the sources at the first start. A selected container remains one, because its running consumers have no guard. A later
+     * container is none: its name doesn't prove that it is shared, and no start could be refused for it.
+     */
+    List<Source> findSources(List<Receiver.Finder> all) {
+        if (finders.isEmpty()) {
+            sources = all.stream()
+                    .flatMap(finder -> finder.receivers()
+                            .map(receiver -> new Source(receiver, new HandlerMethods(receiver.handlers()), finder)))
+                    .toList();
+            finders = all;
         }
-        return known == null ? List.of() : known.sources;
+        return sources;
     }
 
     /** Whether this thread would report a skipped call of the method as done. */
@@ -122,29 +108,33 @@ final class Callers {
 
     private boolean isInRequest(List<StackFrame> stack) {
         return hasAny(stack, REQUESTS)
-                || (!hasAny(stack, ENDED_REQUEST) && (hasAny(stack, ASYNC_MANAGER) || requestFunctions.areOn(stack)));
+                || (hasAny(stack, ASYNC_MANAGER) && !hasAny(stack, ENDED_REQUEST))
+                || requestFunctions.areOn(stack);
     }
 
     /** Lets the broker that has called this thread deliver its message, and the later ones, to the leader. */
-    void leaveToLeader(LeaderOnlyMethod annotated, String lease, RuntimeException refusal) {
+    void leaveToLeader(LeaderOnlyMethod annotated, RuntimeException refusal) {
         List<StackFrame> stack = stack();
         finders.stream()
                 .filter(finder -> hasAny(stack, finder.frames()))
                 .forEach(finder -> finder.markForRedelivery(refusal));
-        if (answerFor(annotated)) {
-            delivering(annotated, stack).stream()
+        List<Source> callers = delivering(annotated, stack).stream()
+                .filter(source -> source.receiver.startsByItself())
+                .toList();
+        // Of several sources with lambdas, the caller isn't known.
+        if (answerFor(annotated)
+                && (callers.size() == 1 || callers.stream().allMatch(source -> source.hasHandlerOn(stack)))) {
+            callers.stream()
                     .collect(Collectors.groupingBy(
                             Source::finder, Collectors.mapping(Source::receiver, Collectors.toList())))
-                    .forEach((finder, receivers) -> finder.select(receivers, lease));
+                    .forEach(Receiver.Finder::select);
         }
     }
 
     /** The sources that may have made the call. A lambda on the stack doesn't show whose listener it is. */
     private List<Source> delivering(LeaderOnlyMethod annotated, List<StackFrame> stack) {
-        List<Source> possible = finders.stream()
-                .flatMap(finder -> sourcesOf(finder, stack).stream())
-                .filter(source -> source.delivers(stack))
-                .toList();
+        List<Source> possible =
+                sources.stream().filter(source -> source.delivers(stack)).toList();
         List<Source> certain =
                 possible.stream().filter(source -> source.hasHandlerOn(stack)).toList();
         return !certain.isEmpty()
@@ -165,6 +155,13 @@ final class Callers {
     }
 
     private static boolean isIn(StackFrame frame, List<String> prefixes) {
-        return prefixes.stream().anyMatch(frame.getClassName()::startsWith);
+        // This runs for each frame of each skipped call.
+        String type = frame.getClassName();
+        for (String prefix : prefixes) {
+            if (type.startsWith(prefix)) {
+                return true;
+            }
+        }
+        return false;
     }
 }

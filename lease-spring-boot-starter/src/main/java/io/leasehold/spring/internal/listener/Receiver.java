@@ -20,22 +20,17 @@ public record Receiver(
         List<?> handlers,
         List<String> beans) {
 
-    /** A bean that finds the receivers of one technology. It is first asked before any lease is claimed. */
+    /** A bean that finds the receivers of one technology. It is asked once, before any lease is claimed. */
     public interface Finder {
         Stream<Receiver> receivers();
 
-        /** The prefixes of the classes on the stack of its containers, if the application can create those later. */
+        /** The prefixes of the classes on the stack of all of its technology's containers, if they are known. */
         default List<String> frames() {
             return List.of();
         }
 
-        /** Stays equal as long as the receivers do, and is cheaper to get. */
-        default Object revision() {
-            return List.of();
-        }
-
-        /** Makes receivers follow a lease from now on, if the technology can. Waits briefly for their stop. */
-        default void select(List<Receiver> receivers, String lease) {}
+        /** Makes receivers follow the lease from now on, if they can. Waits briefly for their stop. */
+        default void select(List<Receiver> receivers) {}
 
         /** Makes the technology's containers redeliver a message that fails with this exception. */
         default void markForRedelivery(RuntimeException refusal) {}

@@ -318,6 +318,14 @@ class CallerCheckTest {
             return QueueBuilder.nonDurable("news").exclusive().build();
         }
 
+        @Bean
+        SimpleMessageListenerContainer withItsOwnQueue() {
+            var container = new SimpleMessageListenerContainer(mock(ConnectionFactory.class));
+            container.setQueues(QueueBuilder.nonDurable("cache").exclusive().build());
+            container.setMessageListener(message -> service.store("item"));
+            return container;
+        }
+
         @RabbitListener(queues = "news")
         @RabbitListener(queues = "news.node-2")
         @RabbitListener(queues = "news.${HOSTNAME}")

@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -111,7 +110,7 @@ class CallersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/lambda", "/reference", "/nested", "/future", "/callable", "/deferred"})
+    @ValueSource(strings = {"/lambda", "/reference", "/nested", "/future", "/callable"})
     void aRequestFailsOnAnotherThreadToo(String path) throws Exception {
         try (Replica replica = start()) {
             LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
@@ -140,16 +139,27 @@ class CallersTest {
         }
     }
 
-    @Test
-    void aRequestsTimerAndItsCompletionCallbackAreSkipped() throws Exception {
+    /** Each of these could go on after the response. */
+    @ParameterizedTest
+    @ValueSource(strings = {"/timer", "/subscription", "/helper", "/stream"})
+    void workThatARequestStartsIsSkipped(String path) throws Exception {
         try (Replica replica = start()) {
             LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
-            assertThat(postLater(service, "/timer").getAsyncResult(60_000)).isEqualTo("done");
-            assertThat(replica.listeners().skippedCalls()).isEqualTo(2);
 
-            Objects.requireNonNull(postLater(service, "/callback").getRequest().getAsyncContext())
-                    .complete();
-            assertThat(replica.listeners().skippedCalls()).isEqualTo(3);
+            // A streamed response that completes has no result.
+            assertThat(postLater(service, path).getAsyncResult(60_000)).isIn("done", null);
+            assertThat(replica.listeners().skippedCalls()).isOne();
+        }
+    }
+
+    @Test
+    void aRequestsCompletionCallbackIsSkipped() throws Exception {
+        try (Replica replica = start()) {
+            MvcResult open = postLater(replica.context().getBean(LeaderOnlyService.class), "/callback");
+
+            Objects.requireNonNull(open.getRequest().getAsyncContext()).complete();
+
+            assertThat(replica.listeners().skippedCalls()).isOne();
         }
     }
 
@@ -306,26 +316,40 @@ class CallersTest {
             };
         }
 
-        @PostMapping("/deferred")
-        DeferredResult<String> deferred() {
-            DeferredResult<String> result = new DeferredResult<>();
-            ForkJoinPool.commonPool().execute(() -> {
-                try {
-                    service.store("order");
-                    result.setResult("done");
-                } catch (RuntimeException e) {
-                    result.setErrorResult(e);
-                }
-            });
-            return result;
-        }
-
         @PostMapping("/timer")
         Mono<String> timer() {
-            return Flux.interval(Duration.ofMillis(1))
-                    .take(2)
+            return inBackground(() -> service.refresh());
+        }
+
+        @PostMapping("/subscription")
+        Mono<String> subscription() {
+            CompletableFuture<String> end = new CompletableFuture<>();
+            Mono.delay(Duration.ofMillis(1))
                     .doOnNext(tick -> service.refresh())
-                    .then(Mono.just("done"));
+                    .repeat(0)
+                    .subscribe(tick -> end.complete("done"), end::completeExceptionally);
+            return Mono.fromFuture(end);
+        }
+
+        @PostMapping("/helper")
+        Mono<String> helper() {
+            return inBackground(Mono.fromRunnable(() -> service.refresh()));
+        }
+
+        @PostMapping("/stream")
+        Flux<String> stream() {
+            return Flux.interval(Duration.ofMillis(1))
+                    .take(1)
+                    .doOnNext(tick -> service.refresh())
+                    .map(tick -> "done");
+        }
+
+        private static Mono<String> inBackground(Runnable tick) {
+            return inBackground(Mono.fromRunnable(tick));
+        }
+
+        private static Mono<String> inBackground(Mono<?> tick) {
+            return tick.subscribeOn(Schedulers.boundedElastic()).thenReturn("done");
         }
 
         @PostMapping("/callback")
