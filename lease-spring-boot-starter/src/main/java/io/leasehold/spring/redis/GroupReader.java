@@ -129,7 +129,7 @@ final class GroupReader {
 
     /** Each bad entry of one read would otherwise cancel the subscription again, until the leader offers its lease. */
     boolean goesOnAfterFailure() {
-        return readsReturned && entries.keepsFailed();
+        return readsReturned;
     }
 
     /** Notes that the container is at this entry. Returns false if the entry was returned. */

@@ -53,11 +53,6 @@ final class ReturnedEntries {
         return Consumer.from(reader.getGroup(), "leasehold:" + lease);
     }
 
-    /** Whether an entry that fails stays pending for the subscription's consumer. */
-    boolean keepsFailed() {
-        return !acknowledgesAtRead;
-    }
-
     /** @param ids in the order of the stream */
     void add(String lease, List<RecordId> ids) {
         String owner = consumerOf(lease).getName();

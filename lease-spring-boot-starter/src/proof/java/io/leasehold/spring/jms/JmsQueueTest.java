@@ -76,6 +76,37 @@ class JmsQueueTest extends ListenerContract {
     }
 
     @Test
+    void aLateContainersCallIsNotBlamedOnAnotherContainer() {
+        holdElsewhere();
+        ListeningReplica standby = startWith(
+                context -> {
+                    context.registerBean(LeaderOnlyService.class);
+                    context.registerBean(
+                            "audit",
+                            DefaultMessageListenerContainer.class,
+                            () -> container(
+                                    context.getBean(ConnectionFactory.class),
+                                    destination() + "-audit",
+                                    message -> context.getId()));
+                },
+                "lease.listeners=orders");
+        DefaultMessageListenerContainer late = container(
+                standby.context().getBean(ConnectionFactory.class),
+                destination() + "-own",
+                message -> standby.context().getBean(LeaderOnlyService.class).refresh());
+        late.afterPropertiesSet();
+        late.start();
+        try {
+            JMS.publish(destination() + "-own", "item");
+
+            await().until(() -> standby.listeners().skippedCalls() == 1);
+            assertThat(standby.listeners().stopped()).containsExactly("orders");
+        } finally {
+            late.destroy();
+        }
+    }
+
+    @Test
     void aRefusedMessageComesAgainWhereTheClientAcknowledges(CapturedOutput output) {
         aRefusedMessageComesAgain(
                 output,

@@ -236,12 +236,13 @@ class ReturnedEntriesTest {
         await().until(() -> pending().equals(mode == Acknowledgement.AUTOMATIC ? Map.of() : Map.of("instance 0", 1L)));
     }
 
-    @Test
-    void theBadEntriesOfOneReadCancelTheSubscriptionOnce() {
+    @ParameterizedTest
+    @EnumSource(names = {"BY_LISTENER", "AUTOMATIC"})
+    void theBadEntriesOfOneReadCancelTheSubscriptionOnce(Acknowledgement mode) {
         add(IntStream.range(0, 10).mapToObj(number -> "bad " + number).toArray(String[]::new));
         add("good");
 
-        Replica leader = start(Acknowledgement.BY_LISTENER, text -> {
+        Replica leader = start(mode, text -> {
             if (text.startsWith("bad")) {
                 throw new IllegalStateException("fails");
             }

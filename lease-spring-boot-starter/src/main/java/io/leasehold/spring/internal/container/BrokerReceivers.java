@@ -14,7 +14,6 @@ import org.springframework.context.ApplicationContext;
 
 /** Finds the containers of one broker that follow no lease. Thread-safe. */
 public abstract class BrokerReceivers implements Receiver.Finder {
-
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
     private final ApplicationContext context;
@@ -23,7 +22,7 @@ public abstract class BrokerReceivers implements Receiver.Finder {
 
     /**
      * @param source the name of the broker's {@link ListenerSource} bean
-     * @param frames the package of its containers
+     * @param frames the packages of its containers
      */
     protected BrokerReceivers(ApplicationContext context, String source, String... frames) {
         this.context = context;

@@ -7,7 +7,6 @@ import java.lang.StackWalker.StackFrame;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,8 +33,7 @@ final class Callers {
     private static final List<String> ENDED_REQUEST =
             List.of("org.springframework.web.context.request.async.StandardServletAsyncWebRequest");
 
-    private static final StackWalker WALKER =
-            StackWalker.getInstance(Set.of(Option.SHOW_HIDDEN_FRAMES, Option.RETAIN_CLASS_REFERENCE));
+    private static final StackWalker WALKER = StackWalker.getInstance(Option.SHOW_HIDDEN_FRAMES);
 
     /** Event listeners, lifecycle beans and init methods don't answer the request that causes them. */
     private static final List<String> BOUNDARIES = List.of(
@@ -50,22 +48,11 @@ final class Callers {
         }
 
         private boolean hasHandlerOn(List<StackFrame> stack) {
-            return handlers.methods().stream()
-                    .map(LeaderOnlyMethod::method)
-                    .anyMatch(method -> stack.stream()
-                            .anyMatch(frame -> frame.getMethodName().equals(method.getName())
-                                    && frame.getClassName()
-                                            .equals(method.getDeclaringClass().getName())));
-        }
-
-        private boolean hidesHandlers() {
-            return handlers.hasLambdas() || handlers.methods().isEmpty();
+            return stack.stream().anyMatch(handlers::includes);
         }
     }
 
     private final Map<LeaderOnlyMethod, Boolean> silent = new ConcurrentHashMap<>();
-
-    private final RequestFunctions requestFunctions = new RequestFunctions();
     private volatile List<Receiver.Finder> finders = List.of();
     private volatile List<Source> sources = List.of();
 
@@ -106,10 +93,8 @@ final class Callers {
                 : delivering.stream().allMatch(source -> source.receiver.delivery() == Delivery.SHARED);
     }
 
-    private boolean isInRequest(List<StackFrame> stack) {
-        return hasAny(stack, REQUESTS)
-                || (hasAny(stack, ASYNC_MANAGER) && !hasAny(stack, ENDED_REQUEST))
-                || requestFunctions.areOn(stack);
+    private static boolean isInRequest(List<StackFrame> stack) {
+        return hasAny(stack, REQUESTS) || (hasAny(stack, ASYNC_MANAGER) && !hasAny(stack, ENDED_REQUEST));
     }
 
     /** Lets the broker that has called this thread deliver its message, and the later ones, to the leader. */
@@ -118,20 +103,16 @@ final class Callers {
         finders.stream()
                 .filter(finder -> hasAny(stack, finder.frames()))
                 .forEach(finder -> finder.markForRedelivery(refusal));
-        List<Source> callers = delivering(annotated, stack).stream()
-                .filter(source -> source.receiver.startsByItself())
-                .toList();
-        // Of several sources with lambdas, the caller isn't known.
-        if (answerFor(annotated)
-                && (callers.size() == 1 || callers.stream().allMatch(source -> source.hasHandlerOn(stack)))) {
-            callers.stream()
+        if (answerFor(annotated)) {
+            delivering(annotated, stack).stream()
+                    .filter(source -> source.receiver.startsByItself() && source.hasHandlerOn(stack))
                     .collect(Collectors.groupingBy(
                             Source::finder, Collectors.mapping(Source::receiver, Collectors.toList())))
                     .forEach(Receiver.Finder::select);
         }
     }
 
-    /** The sources that may have made the call. A lambda on the stack doesn't show whose listener it is. */
+    /** The sources that may have made the call. A method that is a handler itself isn't on the stack yet. */
     private List<Source> delivering(LeaderOnlyMethod annotated, List<StackFrame> stack) {
         List<Source> possible =
                 sources.stream().filter(source -> source.delivers(stack)).toList();
@@ -140,7 +121,7 @@ final class Callers {
         return !certain.isEmpty()
                 ? certain
                 : possible.stream()
-                        .filter(source -> source.hidesHandlers()
+                        .filter(source -> source.handlers.isEmpty()
                                 || source.handlers.methods().contains(annotated))
                         .toList();
     }

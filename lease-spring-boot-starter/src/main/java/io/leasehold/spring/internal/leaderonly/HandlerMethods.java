@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
  * The application's methods behind a framework's listeners or message handlers. The adapters have no getters for them, so this
- * class reads their fields, and finds nothing behind an adapter that it doesn't know. Not thread-safe.
+ * class reads their fields, and finds nothing behind an adapter that it doesn't know. Immutable.
  */
 public final class HandlerMethods {
     private static final List<String> FRAMEWORKS = List.of("org.springframework.", "io.awspring.");
@@ -46,6 +47,7 @@ public final class HandlerMethods {
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Set<LeaderOnlyMethod> methods = new LinkedHashSet<>();
     private final List<Object> lambdas = new ArrayList<>();
+    private final Set<String> lambdaClasses = new HashSet<>();
 
     public HandlerMethods(Collection<?> handlers) {
         visit(handlers, null);
@@ -58,6 +60,21 @@ public final class HandlerMethods {
     /** The methods that are called directly. */
     public Set<LeaderOnlyMethod> methods() {
         return methods;
+    }
+
+    /** Whether nothing is known of the application's code. */
+    boolean isEmpty() {
+        return methods.isEmpty() && lambdaClasses.isEmpty();
+    }
+
+    /** Whether the frame is that of a handler. A lambda's own frame is hidden by default. */
+    boolean includes(StackWalker.StackFrame frame) {
+        String type = frame.getClassName();
+        return lambdaClasses.contains(type)
+                || methods.stream()
+                        .map(LeaderOnlyMethod::method)
+                        .anyMatch(method -> method.getDeclaringClass().getName().equals(type)
+                                && method.getName().equals(frame.getMethodName()));
     }
 
     /** Whether there is a lambda or a method reference that can reach a bean. It doesn't tell which method it calls. */
@@ -130,7 +147,10 @@ public final class HandlerMethods {
             Stream.of(AopUtils.getTargetClass(listener).getMethods())
                     .filter(method -> names.contains(method.getName()) && !method.isBridge())
                     .forEach(method -> add(listener, method));
-        } else if (listener.getClass().getDeclaredFields().length > 0) {
+            return;
+        }
+        lambdaClasses.add(listener.getClass().getName());
+        if (listener.getClass().getDeclaredFields().length > 0) {
             lambdas.add(listener);
         }
     }

@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.setup;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.DirectFieldAccessor;
 
-/** Reads what another library has no getter for. Each use needs a row in {@code INTERNALS.md}. */
+/** Reads what another library has no getter for.  */
 public final class PrivateFields {
     private PrivateFields() {}
 

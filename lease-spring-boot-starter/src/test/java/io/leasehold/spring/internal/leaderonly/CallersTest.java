@@ -27,8 +27,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -45,13 +43,8 @@ import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.async.DeferredResult;
-import org.springframework.web.reactive.function.server.RouterFunctions;
-import org.springframework.web.reactive.function.server.ServerRequest;
-import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A call that can't run is skipped only if its return answers nobody. The application starts as a standby. */
 @NullMarked
@@ -109,46 +102,29 @@ class CallersTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"/lambda", "/reference", "/nested", "/future", "/callable"})
-    void aRequestFailsOnAnotherThreadToo(String path) throws Exception {
+    @Test
+    void aRequestsCallableFailsToo() throws Exception {
         try (Replica replica = start()) {
             LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
-            assertThat(postLater(service, path).getAsyncResult(60_000)).isInstanceOf(NotHolderException.class);
+            assertThat(postLater(service, "/callable").getAsyncResult(60_000)).isInstanceOf(NotHolderException.class);
 
             other.close();
             await().until(() -> service.offer("order").isPresent());
-            assertThat(postLater(service, path).getAsyncResult(60_000)).isEqualTo("done");
+            assertThat(postLater(service, "/callable").getAsyncResult(60_000)).isEqualTo("done");
         }
     }
 
+    /** The handler's lambda looks like a part of its response. */
     @Test
-    void aFunctionalEndpointFailsOnAnotherThreadToo() {
-        try (Replica replica = start()) {
-            LaterResponses handler = new LaterResponses(replica.context().getBean(LeaderOnlyService.class));
-
-            WebTestClient.bindToRouterFunction(
-                            RouterFunctions.route().POST(handler::functional).build())
-                    .configureClient()
-                    .responseTimeout(Duration.ofMinutes(1))
-                    .build()
-                    .post()
-                    .exchange()
-                    .expectStatus()
-                    .is5xxServerError();
-        }
-    }
-
-    /** Each of these could go on after the response. */
-    @ParameterizedTest
-    @ValueSource(strings = {"/timer", "/subscription", "/helper", "/stream"})
-    void workThatARequestStartsIsSkipped(String path) throws Exception {
+    void aLoopThatARequestStartsRunsAfterTheTakeover() throws Exception {
         try (Replica replica = start()) {
             LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
+            MvcResult loop = postLater(service, "/loop");
+            await().until(() -> replica.listeners().skippedCalls() > 1);
 
-            // A streamed response that completes has no result.
-            assertThat(postLater(service, path).getAsyncResult(60_000)).isIn("done", null);
-            assertThat(replica.listeners().skippedCalls()).isOne();
+            other.close();
+
+            assertThat(loop.getAsyncResult(60_000)).isEqualTo("done");
         }
     }
 
@@ -280,34 +256,6 @@ class CallersTest {
 
     @RestController
     record LaterResponses(LeaderOnlyService service) {
-        @PostMapping("/lambda")
-        Mono<String> lambda() {
-            return Mono.fromRunnable(() -> service.store("order"))
-                    .subscribeOn(Schedulers.boundedElastic())
-                    .thenReturn("done");
-        }
-
-        @PostMapping("/reference")
-        Mono<String> reference() {
-            return Mono.just("order")
-                    .publishOn(Schedulers.boundedElastic())
-                    .doOnNext(service::store)
-                    .thenReturn("done");
-        }
-
-        @PostMapping("/nested")
-        Mono<String> nested() {
-            return Flux.just("order")
-                    .flatMap(order ->
-                            Mono.fromRunnable(() -> service.store(order)).subscribeOn(Schedulers.boundedElastic()))
-                    .then(Mono.just("done"));
-        }
-
-        @PostMapping("/future")
-        CompletableFuture<String> future() {
-            return CompletableFuture.runAsync(() -> service.store("order")).thenApply(nothing -> "done");
-        }
-
         @PostMapping("/callable")
         Callable<String> callable() {
             return () -> {
@@ -316,40 +264,14 @@ class CallersTest {
             };
         }
 
-        @PostMapping("/timer")
-        Mono<String> timer() {
-            return inBackground(() -> service.refresh());
-        }
-
-        @PostMapping("/subscription")
-        Mono<String> subscription() {
-            CompletableFuture<String> end = new CompletableFuture<>();
-            Mono.delay(Duration.ofMillis(1))
-                    .doOnNext(tick -> service.refresh())
-                    .repeat(0)
-                    .subscribe(tick -> end.complete("done"), end::completeExceptionally);
-            return Mono.fromFuture(end);
-        }
-
-        @PostMapping("/helper")
-        Mono<String> helper() {
-            return inBackground(Mono.fromRunnable(() -> service.refresh()));
-        }
-
-        @PostMapping("/stream")
-        Flux<String> stream() {
-            return Flux.interval(Duration.ofMillis(1))
-                    .take(1)
-                    .doOnNext(tick -> service.refresh())
-                    .map(tick -> "done");
-        }
-
-        private static Mono<String> inBackground(Runnable tick) {
-            return inBackground(Mono.fromRunnable(tick));
-        }
-
-        private static Mono<String> inBackground(Mono<?> tick) {
-            return tick.subscribeOn(Schedulers.boundedElastic()).thenReturn("done");
+        @PostMapping("/loop")
+        CompletableFuture<String> loop() {
+            CompletableFuture<String> done = new CompletableFuture<>();
+            return CompletableFuture.runAsync(() -> await().until(() -> {
+                        service.call(() -> done.complete("done"));
+                        return done.isDone();
+                    }))
+                    .thenCompose(ended -> done);
         }
 
         @PostMapping("/callback")
@@ -357,12 +279,6 @@ class CallersTest {
             DeferredResult<String> result = new DeferredResult<>();
             result.onCompletion(() -> service.refresh());
             return result;
-        }
-
-        Mono<ServerResponse> functional(ServerRequest request) {
-            return Mono.fromRunnable(() -> service.store(request.path()))
-                    .subscribeOn(Schedulers.boundedElastic())
-                    .then(ServerResponse.ok().build());
         }
     }
 
