@@ -92,7 +92,7 @@ final class HandlerCheck {
                 .findFirst();
     }
 
-    /** A bean's method could store the message in a field, or be overridden. */
+    /** Only a static or a record's method counts. Any other could store the message in a field, or be overridden. */
     private boolean isConversion(Call call) {
         return call.use() == Use.RESULT
                 && (Modifier.isStatic(call.method().getModifiers())

@@ -127,7 +127,7 @@ final class GroupReader {
         nextLookupNs = null;
     }
 
-    /** Each bad entry of one read would otherwise cancel the subscription again, until the leader offers its lease. */
+    /** True for returned entries. Each bad one would otherwise cancel the subscription, until the leader offers its lease. */
     boolean goesOnAfterFailure() {
         return readsReturned;
     }

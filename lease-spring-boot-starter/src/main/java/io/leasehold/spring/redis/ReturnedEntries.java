@@ -32,7 +32,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Cons
 final class ReturnedEntries {
     private static final Logger LOG = LoggerFactory.getLogger(ReturnedEntries.class);
 
-    /** The idle time of an entry that was just returned is too short to decide between two subscriptions' claims. */
+    /** Excludes concurrent subscriptions. Both could claim an entry that was just returned, because its idle time is zero. */
     private static final Set<List<Object>> BEING_TAKEN = ConcurrentHashMap.newKeySet();
 
     private final RedisTemplate<?, ?> template;
@@ -72,8 +72,8 @@ final class ReturnedEntries {
     }
 
     /**
-     * Takes the entries of the return that has the oldest one, and leaves them as a read of the subscription would. Empty if there
-     * are none, or another thread is taking them.
+     * Takes the oldest entry, and those that were returned with it. Afterwards they are pending or acknowledged, as after an
+     * ordinary read. Returns an empty list if there are none, or if another thread is taking them.
      */
     List<ByteRecord> take(String lease) {
         Consumer owner = consumerOf(lease);

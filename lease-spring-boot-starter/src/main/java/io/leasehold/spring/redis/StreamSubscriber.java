@@ -11,7 +11,6 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 
 /** The listener of a subscription, and the error that has ended the subscription. Thread-safe. */
 final class StreamSubscriber {
-
     private final Object listener;
     private final @Nullable GroupReader reader;
     private final FailedReads failedReads = new FailedReads();
@@ -22,7 +21,6 @@ final class StreamSubscriber {
 
     /** @param guard returns null unless the container runs and follows a lease */
     StreamSubscriber(Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
-
         this.reader = reader;
         this.listener = listener;
         this.guard = guard;
@@ -50,7 +48,6 @@ final class StreamSubscriber {
     }
 
     void failed(Throwable cause) {
-
         if (reader != null) {
             reader.failed(cause, true);
         }

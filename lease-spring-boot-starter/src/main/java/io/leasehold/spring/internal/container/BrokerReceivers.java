@@ -37,7 +37,7 @@ public abstract class BrokerReceivers implements Receiver.Finder {
         return Delivery.of(destination, context.getEnvironment());
     }
 
-    /** Empty for a container that hides them, or that isn't of this broker. */
+    /** The container's listeners. Empty if it hides them, or belongs to another broker. */
     protected List<?> listenersOf(ListenerContainer container) {
         return container instanceof ListenerOwner owner ? owner.listeners().toList() : List.of();
     }

@@ -57,7 +57,6 @@ public final class CallerCheck implements SetupCheck {
 
     @Override
     public void check(SetupProblems problems) {
-
         if (silentMethods().isEmpty()) {
             return;
         }

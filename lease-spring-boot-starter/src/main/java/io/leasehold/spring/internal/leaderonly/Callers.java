@@ -26,7 +26,7 @@ final class Callers {
             "org.springframework.web.reactive.result.",
             "reactor.netty.http.server.");
 
-    /** It runs a controller's {@code Callable}, but also the callbacks that the request calls when it has ended. */
+    /** This class runs a controller's {@code Callable}, and also the callbacks of a request that has ended. */
     private static final List<String> ASYNC_MANAGER =
             List.of("org.springframework.web.context.request.async.WebAsyncManager");
 
@@ -67,8 +67,8 @@ final class Callers {
     }
 
     /**
-     * Finds the sources at the first start. A selected container remains one, because its running consumers have no guard. A later
-     * container is none: its name doesn't prove that it is shared, and no start could be refused for it.
+     * Finds the sources once, at the first start. A container that is selected later remains a source, because its running
+     * consumers have no guard. Containers that are created later are ignored, because a name doesn't prove that they are shared.
      */
     List<Source> findSources(List<Receiver.Finder> all) {
         if (finders.isEmpty()) {

@@ -24,13 +24,13 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
  * The application's methods behind a framework's listeners or message handlers. The adapters have no getters for them, so this
- * class reads their fields, and finds nothing behind an adapter that it doesn't know. Immutable.
+ * class reads their fields, and finds nothing behind an adapter that it doesn't know. Thread-safe once constructed.
  */
 public final class HandlerMethods {
     private static final List<String> FRAMEWORKS = List.of("org.springframework.", "io.awspring.");
     private static final List<String> BEAN_FIELDS = List.of("bean", "targetObject");
 
-    /** Those of the brokers' listeners, and those of Spring Integration's handlers. */
+    /** The fields of the brokers' listener adapters, and of Spring Integration's handlers. */
     private static final Set<String> DELEGATE_FIELDS = with(
             ListenerCall.FIELDS,
             "handlerMessageMethods",

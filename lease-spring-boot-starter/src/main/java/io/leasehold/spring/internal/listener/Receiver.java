@@ -24,7 +24,7 @@ public record Receiver(
     public interface Finder {
         Stream<Receiver> receivers();
 
-        /** The prefixes of the classes on the stack of all of its technology's containers, if they are known. */
+        /** The packages that are on the stack while a container of this technology delivers a message. May be empty. */
         default List<String> frames() {
             return List.of();
         }

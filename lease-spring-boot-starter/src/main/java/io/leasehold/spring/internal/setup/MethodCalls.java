@@ -92,7 +92,7 @@ public final class MethodCalls {
         }
     }
 
-    /** Such as {@code com.example}. A search counts the classes below it as the application's. */
+    /** The first two parts of the package, such as {@code com.example}. Searches treat it as the application's. */
     public static String rootPackageOf(Class<?> type) {
         return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
     }

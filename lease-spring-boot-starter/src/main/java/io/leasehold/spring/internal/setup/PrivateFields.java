@@ -3,7 +3,7 @@ package io.leasehold.spring.internal.setup;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.DirectFieldAccessor;
 
-/** Reads what another library has no getter for.  */
+/** Reads the private fields of other libraries. */
 public final class PrivateFields {
     private PrivateFields() {}
 
