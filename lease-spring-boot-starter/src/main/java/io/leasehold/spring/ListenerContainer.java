@@ -5,7 +5,6 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.container.ContainerAdapter;
 import io.leasehold.spring.internal.container.ListenerGuard;
 import io.leasehold.spring.internal.container.MessageGate;
-import io.leasehold.spring.internal.leaderonly.JobBusyException;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.EndpointContainer;
 import io.leasehold.spring.internal.listener.GuardedContainer;
@@ -235,14 +234,11 @@ public class ListenerContainer {
      * {@link #admit}, and otherwise returns normally. Call it while the message still counts as being handled. The
      * guard calls it automatically.
      *
-     * <p>If the listener has failed because it called a running job, this method first blocks until that run or the term
-     * has ended. Otherwise the container could use up its retries during the run.
-     *
      * @param failure the listener's exception
      * @param arguments the arguments of the listener call
      */
     protected final void refuseIfTermEnded(Throwable failure, @Nullable Object... arguments) {
-        JobBusyException.awaitEndOfBusyJob(failure);
+
         gate.refuseIfTermEnded(failure, () -> admit(arguments));
     }
 

@@ -283,11 +283,6 @@ public abstract class Dialect {
         return null;
     }
 
-    /** Whether the open transaction may have a snapshot that hides later commits. Only MySQL and MariaDB check. */
-    public boolean mayHaveSnapshot(Connection transaction) throws SQLException {
-        return false;
-    }
-
     // For subclasses.
 
     static String productOf(Connection connection) throws SQLException {

@@ -35,6 +35,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     private final @Nullable CurrentTransaction enclosing;
     private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
+    private final long begunNs = System.nanoTime();
     private volatile Phase phase = Phase.OPEN;
     private boolean suspended;
     private boolean scopeSucceeded;
@@ -63,6 +64,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     boolean isOrm() {
         return transaction != null && transaction.getClass().getName().startsWith("org.springframework.orm.");
+    }
+
+    boolean beganBefore(long timeNs) {
+        return timeNs - begunNs >= 0;
     }
 
     boolean hasEnded() {

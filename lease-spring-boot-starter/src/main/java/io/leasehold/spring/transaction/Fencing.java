@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.transaction.CallerTransactions;
 import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
@@ -18,7 +19,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.function.SingletonSupplier;
 
 /** Decides whether a transaction can be fenced, and reports those that can't. Thread-safe. */
-final class Fencing implements FencingStatus {
+final class Fencing implements FencingStatus, CallerTransactions {
     private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
 
     /** Lazy, because an application without a state in a database may not have spring-jdbc. */
@@ -134,5 +135,15 @@ final class Fencing implements FencingStatus {
     @Override
     public Optional<String> describe() {
         return verdict.describe();
+    }
+
+    @Override
+    public boolean haveEnded() {
+        return TransactionStack.inUse().anyMatch(CurrentTransaction::hasEnded);
+    }
+
+    @Override
+    public boolean beganBefore(long timeNs) {
+        return !testInMemory && TransactionStack.inUse().anyMatch(transaction -> transaction.beganBefore(timeNs));
     }
 }

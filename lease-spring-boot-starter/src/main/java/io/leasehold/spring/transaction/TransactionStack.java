@@ -139,6 +139,13 @@ final class TransactionStack {
         return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction()) : current;
     }
 
+    /** The transactions that this thread's statements take part in, even if they have ended. */
+    static Stream<CurrentTransaction> inUse() {
+        return frames().filter(frame -> frame.transaction.isJta() ? !frame.transaction.isSuspended() : frame.isBound())
+                .filter(frame -> frame.resources.values().stream().noneMatch(ThreadTransaction::isOfBroker))
+                .map(Frame::transaction);
+    }
+
     private static boolean isInScopeWithoutTransaction() {
         return TransactionSynchronizationManager.isSynchronizationActive()
                 && !TransactionSynchronizationManager.isActualTransactionActive();

@@ -7,14 +7,11 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
-import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
-import io.leasehold.spring.internal.job.WaitingCall;
 import io.leasehold.spring.support.KafkaNode;
 import io.leasehold.state.StateFenceException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,34 +70,29 @@ class BusyJobTest {
             ApplicationContext context = cluster.lead("01 00:00", Job.class, Orders.class, Seen.class)
                     .context();
             Seen seen = context.getBean(Seen.class);
-            TestClock clock = context.getBean(TestClock.class);
+
             HikariPoolMXBean pool = context.getBean(HikariDataSource.class).getHikariPoolMXBean();
             cluster.inEachRun(end::join);
             Workers.SHARED.execute(context.getBean("job", Runnable.class));
             await().until(() -> cluster.attempts().size() == 1);
             try {
                 publishToEachPartition(topic);
-                int refused = Math.max(0, threads - 3);
-                await().until(() -> seen.deliveries.get() >= threads && seen.failures.get() >= refused);
-                AtomicInteger seconds = new AtomicInteger();
-                clock.advanceUntil(Duration.ofSeconds(1), () -> seconds.incrementAndGet() > 25);
+                await().untilAsserted(() -> assertThat(seen.done).hasSize(PARTITIONS));
 
-                // The job, the lease and three listener threads.
-                await().until(() -> pool.getActiveConnections() <= 6 && pool.getThreadsAwaitingConnection() == 0);
-                assertThat(seen.failures).hasValue(refused);
-                assertThat(seen.deliveries).as("no retry during the run").hasValue(threads);
+                // The job and the lease.
+                await().until(() -> pool.getActiveConnections() <= 3 && pool.getThreadsAwaitingConnection() == 0);
+                assertThat(seen.deliveries).as("no retry").hasValue(PARTITIONS);
             } finally {
                 end.complete(true);
             }
-
-            await().untilAsserted(() -> assertThat(seen.done).hasSize(PARTITIONS));
+            await().until(() -> cluster.runs().size() > 1);
         }
     }
 
     /** If the call of the job failed, each of these listeners would lose or repeat a record. */
     @ParameterizedTest
     @ValueSource(classes = {WithErrorHandler.class, WithOwnGroup.class, WithBatches.class})
-    void aRecordThatWaitsDuringAShutdownCommitsOnce(Class<?> listener) {
+    void aRecordThatFindsTheJobRunningCommitsOnce(Class<?> listener) {
         String topic = "orders-" + UUID.randomUUID();
         List<String> orders =
                 IntStream.rangeClosed(1, 11).mapToObj(Integer::toString).toList();
@@ -122,8 +114,7 @@ class BusyJobTest {
             try {
                 await().until(() -> cluster.attempts().size() == 1);
                 store.jobRuns.countDown();
-                await().until(store.caller::isDone);
-                WaitingCall.endFirstSecond(leader.context(), store.caller.join());
+                await().until(store.called::isDone);
                 stopped = CompletableFuture.runAsync(leader::stop, Workers.SHARED);
                 await().until(term::isSurrendering);
             } finally {
@@ -176,7 +167,7 @@ class BusyJobTest {
     @ImportAutoConfiguration(KafkaAutoConfiguration.class)
     static class Store {
         final CountDownLatch jobRuns = new CountDownLatch(1);
-        final CompletableFuture<Thread> caller = new CompletableFuture<>();
+        final CompletableFuture<Boolean> called = new CompletableFuture<>();
         final Runnable job;
         private final JdbcTemplate jdbc;
         private final TransactionTemplate transactions;
@@ -192,7 +183,7 @@ class BusyJobTest {
             transactions.executeWithoutResult(status -> {
                 jdbc.update("insert into orders values (?)", order);
                 if (order.equals("11")) {
-                    caller.complete(Thread.currentThread());
+                    called.complete(true);
                     job.run();
                 }
             });
@@ -234,7 +225,7 @@ class BusyJobTest {
 
     static class Seen {
         final AtomicInteger deliveries = new AtomicInteger();
-        final AtomicInteger failures = new AtomicInteger();
+
         final Set<String> done = ConcurrentHashMap.newKeySet();
     }
 
@@ -276,12 +267,7 @@ class BusyJobTest {
                 topicPartitions = @TopicPartition(topic = "${topic}", partitions = "0-11"))
         public void receive(String order) {
             seen.deliveries.incrementAndGet();
-            try {
-                job.run();
-            } catch (IllegalStateException e) {
-                seen.failures.incrementAndGet();
-                throw e;
-            }
+            job.run();
             seen.done.add(order);
         }
     }

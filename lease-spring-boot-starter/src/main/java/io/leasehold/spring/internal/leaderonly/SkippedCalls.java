@@ -17,7 +17,6 @@ final class SkippedCalls {
 
     private final Set<LeaderOnlyMethod> warnedOfStandby = ConcurrentHashMap.newKeySet();
     private final Set<LeaderOnlyMethod> warnedOfContainer = ConcurrentHashMap.newKeySet();
-    private final Set<LeaderOnlyMethod> warnedOfConnection = ConcurrentHashMap.newKeySet();
 
     void onStandby(LeaderOnlyMethod method, LeaseWork lease, boolean scheduled) {
         lease.counts().countSkippedCall();
@@ -45,18 +44,6 @@ final class SkippedCalls {
                             + " is logged once for each method",
                     method,
                     lease.name());
-        }
-    }
-
-    void withConnection(LeaderOnlyMethod method, LeaseWork lease) {
-        lease.counts().countSkippedCall();
-        method.requireSkippable();
-        if (warnedOfConnection.add(method)) {
-            LOG.warn(
-                    "The job {} is still running, and a caller that may hold a database connection waits for only a"
-                            + " second. Call the job outside the transaction and open-in-view, or make it @Async. The call was"
-                            + " skipped. This is logged once for each method",
-                    method);
         }
     }
 }

@@ -1,38 +1,44 @@
 package io.leasehold.spring.internal.transaction;
 
-import io.leasehold.internal.sql.Dialects;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Detects a snapshot of MySQL or MariaDB in the thread's transaction. Needs spring-jdbc. */
+/** Tells whether the thread's transaction may read from a snapshot. Needs spring-tx. */
 public final class Snapshots {
     private Snapshots() {}
 
-    /** Whether a later call of the method on this thread may miss the rows that others commit until then. */
+    /** Whether a call of the method on this thread may miss what others have committed since the transaction began. */
     public static boolean mayHideCommitsFrom(Method method, Class<?> type) {
         var own = new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
         boolean suspends = own != null
                 && (own.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW
                         || own.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-        return !suspends
-                && TransactionSynchronizationManager.getResourceMap().values().stream()
-                        .anyMatch(each -> each instanceof ConnectionHolder holder
-                                && holder.getConnectionHandle() != null
-                                && mayExistOn(holder.getConnection()));
+        if (suspends || !TransactionSynchronizationManager.isActualTransactionActive()) {
+            return false;
+        }
+        // JPA's queries go to its connection. Any other session may have a snapshot, or a cache of its results.
+        List<Object> resources = TransactionSynchronizationManager.getResourceMap().values().stream()
+                .filter(each -> !ThreadTransaction.isOfBroker(each)
+                        && !each.getClass().getName().startsWith("org.springframework.orm."))
+                .toList();
+        return !ThreadTransaction.HAS_JDBC
+                || resources.isEmpty()
+                || !resources.stream().allMatch(Snapshots::readsCommitted);
     }
 
-    private static boolean mayExistOn(Connection connection) {
+    private static boolean readsCommitted(Object resource) {
         try {
-            // The probe would open a lazy connection, whose database the method may still have to select.
-            return !connection.toString().startsWith("Lazy Connection proxy")
-                    && Dialects.ofDriver(connection).mayHaveSnapshot(connection);
+            return resource instanceof ConnectionHolder holder
+                    && holder.getConnectionHandle() != null
+                    && holder.getConnection().getTransactionIsolation() <= Connection.TRANSACTION_READ_COMMITTED;
         } catch (SQLException broken) {
-            return true;
+            return false;
         }
     }
 }

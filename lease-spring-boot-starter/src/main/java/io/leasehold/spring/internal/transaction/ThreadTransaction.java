@@ -69,20 +69,36 @@ public final class ThreadTransaction {
     /** Runs the action when the thread's transaction has ended, or at once unless it is a writing one. */
     public static void afterWriting(Runnable action) {
         if (isWriting()) {
-            new AfterCompletion(action).register();
+            new AfterCompletion(action, action).register();
         } else {
             action.run();
         }
     }
 
-    private record AfterCompletion(Runnable action) implements TransactionSynchronization {
+    /** Runs one of the actions when the thread's transaction has ended. Without a transaction, it runs the first at once. */
+    public static void afterEnd(Runnable unlessRolledBack, Runnable ifRolledBack) {
+        if (isActive()) {
+            new AfterCompletion(unlessRolledBack, ifRolledBack).register();
+        } else {
+            unlessRolledBack.run();
+        }
+    }
+
+    /** Whether the thread runs the last callbacks of a transaction. Unlike {@link CallerTransactions}, it covers any manager. */
+    public static boolean isCompleting() {
+        return IS_AVAILABLE
+                && TransactionSynchronizationManager.isActualTransactionActive()
+                && !TransactionSynchronizationManager.isSynchronizationActive();
+    }
+
+    private record AfterCompletion(Runnable action, Runnable ifRolledBack) implements TransactionSynchronization {
         void register() {
             TransactionSynchronizationManager.registerSynchronization(this);
         }
 
         @Override
         public void afterCompletion(int status) {
-            action.run();
+            (status == STATUS_ROLLED_BACK ? ifRolledBack : action).run();
         }
     }
 }

@@ -8,6 +8,7 @@ import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyAdvice;
 import io.leasehold.spring.internal.leaderonly.LeaderOnlyRegistry;
 import io.leasehold.spring.internal.leaderonly.LeaseResolver;
+import io.leasehold.spring.internal.transaction.CallerTransactions;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -19,6 +20,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Applies {@link LeaderOnly} to beans. For a listener method, it records the id, so that the container follows the
@@ -57,7 +59,8 @@ public final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvis
         super.setBeanFactory(beanFactory);
         beans = (ConfigurableListableBeanFactory) beanFactory;
         registry = new LeaderOnlyRegistry(beans, leases);
-        advice = new LeaderOnlyAdvice(registry, leases);
+        ObjectProvider<CallerTransactions> transactions = beanFactory.getBeanProvider(CallerTransactions.class);
+        advice = new LeaderOnlyAdvice(registry, leases, SingletonSupplier.of(transactions::getIfUnique));
         advisor = advice.firstCheck();
         ContextHierarchy.inheritFencing(beans);
     }

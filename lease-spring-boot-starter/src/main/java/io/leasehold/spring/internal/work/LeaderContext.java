@@ -92,6 +92,11 @@ public final class LeaderContext {
         return work == null ? null : work.of.term();
     }
 
+    /** The {@link System#nanoTime()} at which the {@link #admittedTerm()} began, which must exist. */
+    public long termBegunNs() {
+        return Objects.requireNonNull(work).of.begunNs();
+    }
+
     /** The term whose {@code LeadershipAcquired} listeners this thread is calling. */
     public @Nullable Lease preparedTerm() {
         return preparedTerm;

@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class TermWork {
 
     private final Lease term;
+    private final long begunNs = System.nanoTime();
 
     /** Asynchronous calls that haven't begun. Counted for each term, because an executor may discard one. */
     private final AtomicInteger queued = new AtomicInteger();
@@ -24,6 +25,10 @@ final class TermWork {
 
     Lease term() {
         return term;
+    }
+
+    long begunNs() {
+        return begunNs;
     }
 
     /** Counts a queued call. Returns an idempotent callback that removes it from the count. */

@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.job;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -420,22 +422,6 @@ class OverlapTest {
     }
 
     @Test
-    void aCallerWithAConnectionGetsItsTurnAfterAShortRun() throws Exception {
-        cluster.stopLeaseClocks();
-        Instance leader = cluster.lead("01 01:30", Cron.class);
-        TransactionTemplate transactions = leader.context().getBean(TransactionTemplate.class);
-        Future<Boolean> first = hold(job(leader));
-        Future<Boolean> second = enqueue(
-                () -> transactions.executeWithoutResult(status -> job(leader).run()));
-
-        leader.context().getBean(TestClock.class).advance(Duration.ofMillis(900));
-        finish(first);
-        finish(second);
-
-        assertThat(cluster.runs()).hasSize(2);
-    }
-
-    @Test
     void aLongWaitIsReported(CapturedOutput log) throws Exception {
         Instance leader = cluster.lead("01 01:30", Cron.class);
         Future<Boolean> first = hold(job(leader));
@@ -464,7 +450,7 @@ class OverlapTest {
     }
 
     @Test
-    void oneTransactionFailsIfTwoWaitForEachOthersJob() {
+    void twoTransactionsThatCallEachOthersJobBothCommit() {
         cluster.stopLeaseClocks();
         Instance leader = cluster.lead("01 01:30", Cron.class, Rate.class);
         Job other = leader.context().getBean(Rate.class);
@@ -474,6 +460,30 @@ class OverlapTest {
 
         List<FutureTask<Boolean>> calls = Stream.of(List.of(job(leader), other), List.of(other, job(leader)))
                 .map(jobs -> start(() -> transactions.executeWithoutResult(status -> jobs.forEach(Job::run))))
+                .toList();
+
+        assertThat(calls.stream().flatMap(call -> Stream.ofNullable(catchThrowable(call::get))))
+                .isEmpty();
+        await().until(() -> cluster.runs().size() == 4);
+    }
+
+    @Test
+    void oneJobFailsIfTwoWaitForEachOther() {
+        cluster.stopLeaseClocks();
+        Instance leader = cluster.lead("01 01:30", Cron.class, Rate.class);
+        List<Job> jobs = List.of(job(leader), leader.context().getBean(Rate.class));
+        Map<Thread, Job> callees = new ConcurrentHashMap<>();
+        CyclicBarrier both = new CyclicBarrier(2, () -> cluster.inEachRun(() -> {}));
+        cluster.inEachRun(() -> {
+            both.await();
+            Objects.requireNonNull(callees.get(Thread.currentThread())).run();
+        });
+
+        List<FutureTask<Boolean>> calls = Stream.of(0, 1)
+                .map(index -> start(() -> {
+                    callees.put(Thread.currentThread(), jobs.get(1 - index));
+                    jobs.get(index).run();
+                }))
                 .toList();
 
         assertThat(calls.stream().flatMap(call -> Stream.ofNullable(catchThrowable(call::get))))

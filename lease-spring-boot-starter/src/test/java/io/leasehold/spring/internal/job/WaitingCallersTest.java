@@ -8,14 +8,15 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.Lease;
 import io.leasehold.TestClock;
-import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.container.ManagedLease;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
@@ -26,13 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jms.connection.JmsResourceHolder;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
@@ -44,10 +45,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WaitingCallersTest {
 
-    private static final Duration SECOND = Duration.ofSeconds(1);
-
     private final JobCluster cluster = new JobCluster();
-    private final JobCluster.Instance leader = cluster.lead("01 01:30", OverlapTest.Cron.class, Service.class);
+    private final JobCluster.Instance leader =
+            cluster.lead("01 01:30", OverlapTest.Cron.class, Service.class, OtherJob.class);
     private final Runnable job = leader.context().getBean("job", Runnable.class);
     private final Service service = leader.context().getBean(Service.class);
     private final TestClock clock = leader.context().getBean(TestClock.class);
@@ -82,11 +82,23 @@ class WaitingCallersTest {
         public void afterCommit(Runnable work) {
             work.run();
         }
+    }
 
+    static class OtherJob implements Runnable {
+        static final ThreadLocal<Runnable> BODY = new ThreadLocal<>();
+
+        @Override
         @LeaderOnly
-        public void onLeader(Runnable work) {
-            work.run();
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() {
+            BODY.get().run();
         }
+    }
+
+    private void asJob(Runnable body) {
+        OtherJob.BODY.set(body);
+        leader.context().getBean(OtherJob.class).run();
     }
 
     @BeforeAll
@@ -96,7 +108,7 @@ class WaitingCallersTest {
 
     @BeforeEach
     void beginRun() {
-        pool.getHikariConfigMXBean().setMaximumPoolSize(10);
+
         CompletableFuture<Boolean> own = new CompletableFuture<>();
         proceed = own;
         cluster.attempts().clear();
@@ -112,6 +124,7 @@ class WaitingCallersTest {
     void endRun() throws Exception {
         proceed.complete(true);
         running.get();
+        awaitNoCall();
     }
 
     @AfterAll
@@ -131,126 +144,144 @@ class WaitingCallersTest {
         return threads.submit(Executors.callable(call, true));
     }
 
-    /** The clock also follows real time, so ten steps are enough on a slow machine too. */
-    private void finish(Future<Boolean> call) throws Exception {
-        AtomicInteger steps = new AtomicInteger();
-        clock.advanceUntil(SECOND, () -> call.isDone() || steps.incrementAndGet() > 10);
-        await().until(call::isDone);
-        call.get();
-    }
-
-    private long skipped() {
-        return leader.context().getBean(LeaderLifecycle.class).listeners().skippedCalls();
+    private void awaitNoCall() {
+        await().until(() -> !ManagedLease.ACCESSOR
+                .get(leader.lifecycle())
+                .group()
+                .admission()
+                .hasCalls());
     }
 
     @ParameterizedTest
     @EnumSource
-    void moreRequestsThanThePoolHasConnectionsAreSkipped(Scope scope) throws Exception {
+    void moreRequestsThanThePoolHasConnectionsReturnAtOnceAndShareTheirRuns(Scope scope) throws Exception {
         Runnable request = switch (scope) {
             case TRANSACTION -> () -> service.write(job);
             case READ_ONLY -> () -> service.read(job);
             case AFTER_COMMIT -> () -> service.write(() -> leader.context().publishEvent(job));
             case SUSPENDED -> () -> service.write(() -> service.suspend(job));
         };
-        long before = skipped();
 
         for (Future<Boolean> call :
                 Stream.generate(() -> start(request)).limit(12).toList()) {
-            finish(call);
+            call.get();
+        }
+        assertThat(cluster.attempts()).hasSize(1);
+        proceed.complete(true);
+        awaitNoCall();
+
+        // One run was waiting for its turn, and may have been taken up before the last request.
+        assertThat(cluster.attempts().size()).isBetween(2, 3);
+    }
+
+    @Test
+    void aRollbackWithdrawsTheRequest() {
+        assertThatThrownBy(() -> service.write(() -> {
+                    job.run();
+                    throw new IllegalArgumentException();
+                }))
+                .isInstanceOf(IllegalArgumentException.class);
+        proceed.complete(true);
+        awaitNoCall();
+
+        assertThat(cluster.attempts()).hasSize(1);
+    }
+
+    @Test
+    void aCallAfterTheCommitRunsOnAnotherThreadEvenIfTheJobIsFree() throws Exception {
+        endRun();
+        CompletableFuture<Thread> runner = new CompletableFuture<>();
+        cluster.inEachRun(() -> runner.complete(Thread.currentThread()));
+
+        service.write(() -> leader.context().publishEvent(job));
+
+        assertThat(runner.get()).isNotSameAs(Thread.currentThread());
+    }
+
+    @Test
+    void aDeferredRunThatFailsIsLoggedAndTheNextOneRuns(CapturedOutput log) throws Exception {
+        endRun();
+        cluster.inEachRun(() -> {
+            throw new IOException();
+        });
+
+        for (int call = 0; call < 2; call++) {
+            service.write(() -> leader.context().publishEvent(job));
+            awaitNoCall();
         }
 
-        assertThat(skipped() - before).isEqualTo(12);
-        assertThat(cluster.attempts()).hasSize(1);
+        assertThat(cluster.attempts()).hasSize(3);
+        assertThat(log).contains("a deferred run of the job");
     }
 
     @Test
     void aRequestWithALockThatTheJobNeedsCommitsAndSoDoesTheJob() throws Exception {
         cluster.jdbc().update("update stock set amount = 0");
 
-        finish(start(() -> service.write(() -> {
+        service.write(() -> {
             updateRow();
             proceed.complete(true);
             job.run();
-        })));
-
-        running.get();
+        });
+        awaitNoCall();
         assertThat(cluster.jdbc().queryForObject("select amount from stock", Integer.class))
-                .isEqualTo(2);
+                .isEqualTo(3);
     }
 
     @Test
-    void aSkippedCallDoesNotBlockTheJobUntilItsTransactionEnds() throws Exception {
-        finish(start(() -> service.write(() -> {
+    void aDeferredCallDoesNotBlockTheJobUntilItsTransactionEnds() {
+        service.write(() -> {
             job.run();
             proceed.complete(true);
             await().until(start(job)::isDone);
-        })));
+            assertThat(cluster.attempts()).hasSize(2);
+        });
+        awaitNoCall();
 
-        assertThat(cluster.attempts()).hasSize(2);
-    }
-
-    /** Each caller has a connection of the pool, and the job runs for 25 more seconds. */
-    @ParameterizedTest
-    @CsvSource({
-        "false, 10, 1, 0",
-        "false, 10, 12, 0",
-        "true, 10, 1, 1",
-        "true, 10, 3, 3",
-        "true, 10, 12, 3",
-        "true, 4, 3, 1"
-    })
-    void onlyAFewCallsOfTheLeadersOwnWorkKeepTheirConnection(boolean nested, int size, int callers, int served)
-            throws Exception {
-        pool.getHikariConfigMXBean().setMaximumPoolSize(size);
-        Runnable call = nested ? () -> service.onLeader(() -> service.write(job)) : () -> service.write(job);
-        List<Future<Boolean>> calls =
-                Stream.generate(() -> start(call)).limit(callers).toList();
-        clock.advanceUntil(
-                SECOND.dividedBy(4), () -> calls.stream().filter(Future::isDone).count() >= callers - served);
-
-        clock.advance(Duration.ofSeconds(25));
-        assertThat(new JdbcTemplate(pool).queryForObject("select 1", Integer.class))
-                .isOne();
-        proceed.complete(true);
-
-        await().until(() -> calls.stream().allMatch(Future::isDone));
-        assertThat(cluster.attempts()).hasSize(1 + served);
-        assertThat(calls.stream().filter(each -> catchThrowable(each::get) != null))
-                .hasSize(nested ? callers - served : 0);
+        assertThat(cluster.attempts()).hasSize(3);
     }
 
     @Test
-    void aWaitingCallOutsideAMessageStillRunsDuringAHandOver() throws Exception {
+    void aHandOverWaitsForTheRunThatATransactionIsAboutToRequest() throws Exception {
         try (JobCluster other = new JobCluster()) {
             other.stopLeaseClocks();
             JobCluster.Instance stopping = other.lead("01 01:30", OverlapTest.Cron.class, Service.class);
             Runnable busy = stopping.context().getBean("job", Runnable.class);
-            Service caller = stopping.context().getBean(Service.class);
             Lease term = stopping.lease().current().orElseThrow();
             other.inEachRun(() -> await().until(term::isSurrendering));
             Future<Boolean> first = start(busy);
             await().until(() -> other.attempts().size() == 1);
-            Future<Boolean> second =
-                    WaitingCall.afterFirstSecond(stopping.context(), () -> caller.onLeader(() -> caller.write(busy)));
 
+            stopping.context().getBean(Service.class).write(() -> {
+                busy.run();
+                stopping.lease().rest(Duration.ofDays(1));
+                await().until(first::isDone);
+            });
             stopping.rest();
 
-            first.get();
-            second.get();
             assertThat(other.runs()).hasSize(2);
         }
     }
 
+    /** The calling job may need the rows of the other. */
     @Test
-    void aNestedCallThrowsAtItsLimit() {
-        Future<Boolean> call = start(() -> service.onLeader(() -> service.write(job)));
+    void aJobWaitsInItsTransactionAndFailsAtItsLimit() throws Exception {
+        Future<Boolean> tooLong = start(() -> asJob(job));
+        clock.advanceUntil(Duration.ofSeconds(10), tooLong::isDone);
+        assertThatThrownBy(tooLong::get).cause().hasMessageContaining("Cron.run is still running");
 
-        clock.advanceUntil(Duration.ofSeconds(10), call::isDone);
+        FutureTask<Boolean> call = new FutureTask<>(
+                () -> asJob(() -> {
+                    job.run();
+                    assertThat(cluster.attempts()).hasSize(2);
+                }),
+                true);
+        Thread thread = new Thread(call);
+        thread.start();
+        await().until(() -> LockSupport.getBlocker(thread) instanceof CompletableFuture.AsynchronousCompletionTask);
+        proceed.complete(true);
 
-        assertThatThrownBy(call::get)
-                .cause()
-                .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("Cron.run is still running");
+        call.get();
     }
 
     @Test

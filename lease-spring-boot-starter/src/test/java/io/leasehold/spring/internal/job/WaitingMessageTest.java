@@ -9,9 +9,6 @@ import io.leasehold.internal.Workers;
 import io.leasehold.spring.pubsub.PubSubListenerContainer;
 import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.state.StateFenceException;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -48,7 +45,7 @@ class WaitingMessageTest {
     }
 
     @Test
-    void aMessageThatWaitsDuringAShutdownCommitsOnce() throws Exception {
+    void aMessageThatFindsTheJobRunningCommitsOnce() {
         try (JobCluster cluster = new JobCluster()) {
             cluster.stopLeaseClocks();
             cluster.jdbc().execute("create table orders (text varchar(10))");
@@ -58,14 +55,11 @@ class WaitingMessageTest {
             cluster.inEachRun(() -> await().until(term::isSurrendering));
             Workers.SHARED.execute(leader.context().getBean("job", Runnable.class));
             await().until(() -> cluster.attempts().size() == 1);
-            List<String> replies = new CopyOnWriteArrayList<>();
-            Future<Boolean> delivery =
-                    WaitingCall.afterFirstSecond(leader.context(), () -> replies.add(pubSub.deliver("orders", "tea")));
+            assertThat(pubSub.deliver("orders", "tea")).isEqualTo("ack");
 
             leader.stop();
 
-            delivery.get();
-            assertThat(replies).containsExactly("ack");
+            assertThat(cluster.runs()).hasSize(2);
             assertThat(cluster.jdbc().queryForList("select text from orders", String.class))
                     .containsExactly("tea");
         }
