@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the bean's name, a dot and the method's name; further schedules of the method end in {@code #2},
  *     {@code #3} and so on
- * @param schedule the cron expression or the interval, as text for display
+ * @param schedule the cron expression, the interval or {@code once}, as text for display
  * @param lastRun the scheduled time of the last run, which an earlier leader may have made; null if none is known
  * @param lastRunFailed whether that run has thrown an exception or was rolled back
  * @param nextRun when the scheduler calls the job next; null if no call is scheduled

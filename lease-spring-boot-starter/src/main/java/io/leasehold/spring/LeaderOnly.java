@@ -63,7 +63,7 @@ public @interface LeaderOnly {
      * new leader runs the job once if its last scheduled time has no completed run, and the new run would be no later
      * than this limit allows. A run is completed if its transaction has committed. Without a transaction, it is
      * completed if the method has returned. So a job that stops early has to throw. During a hand-over or a shutdown,
-     * any exception rolls its transaction back. An interval continues from the last completed run of any instance.
+     * any exception rolls its transaction back. An interval continues from the last completed run of any instance. A method with only an initial delay runs once for all instances.
      *
      * <p>If a run fails because of the state store, its transaction can't begin, or its executor rejects it, the leader
      * retries the run within this time, with a back-off. It doesn't retry other failures. The limit applies when a run
@@ -84,10 +84,10 @@ public @interface LeaderOnly {
     /**
      * Whether runs of a {@code @Scheduled} method may overlap on the leader. By default, they don't: a scheduled call
      * is skipped while the method is running. With {@link #catchUp()}, that call runs afterwards instead. Any other
-     * call waits, and throws {@link io.leasehold.NotHolderException} if the term ends first. A caller that may hold a
-     * database connection waits for only a second, and is then skipped. If that caller is part of the leader's other
-     * work, it waits for up to 45 seconds, and then throws {@link IllegalStateException}. These waiting callers may
-     * hold at most a third of the connection pool. Methods without {@code @Scheduled} always run concurrently.
+     * call waits, and throws {@link io.leasehold.NotHolderException} if the term ends first. If the caller may hold a
+     * database connection, the call returns instead, and the job runs on another thread after the caller's commit. The
+     * same happens to any call after a commit, and to a call from a transaction whose snapshot may be older than the
+     * last run. Methods without {@code @Scheduled} always run concurrently.
      *
      * @return true if the method is safe to run concurrently. A method that continues from a checkpoint isn't safe
      */

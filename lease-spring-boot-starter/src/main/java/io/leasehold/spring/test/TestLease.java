@@ -130,7 +130,7 @@ public final class TestLease {
             called = TestRuns.end();
         }
         if (!called) {
-            throw new IllegalArgumentException("No job was called. Call a method with @LeaderOnly and a repeating"
+            throw new IllegalArgumentException("No job was called. Call a method with @LeaderOnly and"
                     + " @Scheduled on the injected bean, as in runJob(time, report::send)");
         }
     }

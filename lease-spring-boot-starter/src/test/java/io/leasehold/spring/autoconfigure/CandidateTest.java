@@ -1,10 +1,12 @@
 package io.leasehold.spring.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.PartitionedApplication;
 import io.leasehold.spring.support.PartitionedApplication.Work;
@@ -12,8 +14,10 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +30,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -56,10 +61,26 @@ class CandidateTest {
     }
 
     @Test
-    void aCandidateWhoseJobsNothingSchedulesNamesBothRemedies(CapturedOutput log) {
-        start(true, false).close();
+    void aCandidateWhoseJobsNothingSchedulesIsRefused() {
+        assertThatThrownBy(() -> start(true, false))
+                .hasStackTraceContaining(UNSCHEDULED + " [report.send]")
+                .hasStackTraceContaining("@EnableScheduling")
+                .hasStackTraceContaining("lease.candidate=false");
+    }
 
-        assertThat(log).contains(UNSCHEDULED + " [report.send]", "@EnableScheduling", "lease.candidate=false");
+    @Test
+    void aTestOrAJobThatIsSwitchedOffNeedsNoScheduler() {
+        Consumer<GenericApplicationContext> test = context -> {
+            context.registerBean(TestDetection.MARK, Object.class);
+            context.registerBean(Report.class, () -> new Report(runs));
+        };
+        Consumer<GenericApplicationContext> switchedOff = context -> context.registerBean(SwitchedOff.class);
+
+        for (var application : List.of(test, switchedOff)) {
+            try (Replica started = Replica.start(store, application)) {
+                await().until(started.lease()::isHeld);
+            }
+        }
     }
 
     @ParameterizedTest
@@ -138,5 +159,11 @@ class CandidateTest {
         public void send() {
             runs.incrementAndGet();
         }
+    }
+
+    static class SwitchedOff {
+        @LeaderOnly
+        @Scheduled(cron = "${cron:-}")
+        public void send() {}
     }
 }

@@ -14,7 +14,7 @@ import org.springframework.context.ApplicationContext;
 
 /**
  * Makes the application's start wait for the first election, so that an instance that can lead at once does so before its
- * first work. Otherwise every instance would skip one-time work that needs the lease.
+ * first work. Otherwise every instance would skip the calls of its runners.
  */
 final class FirstElection {
     private static final Logger LOG = LoggerFactory.getLogger(FirstElection.class);

@@ -8,7 +8,6 @@ import io.leasehold.internal.Accessor;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.internal.term.Terms;
-import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.Candidacy;
@@ -22,6 +21,7 @@ import io.leasehold.spring.internal.work.TermPreparation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +43,10 @@ public final class ManagedLease {
 
     /** The first term begins before Spring registers the jobs. */
     private static final Duration JOBS_REGISTERED = Duration.ofSeconds(5);
+
+    /** For any other reason, the state may not accept a write. */
+    private static final Set<SurrenderReason> ORDERLY =
+            Set.of(SurrenderReason.CLOSED, SurrenderReason.STEPPED_DOWN, SurrenderReason.LISTENER_FAILED);
 
     private enum State {
         /** The context hasn't started this object yet. */
@@ -243,8 +247,7 @@ public final class ManagedLease {
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
             preparation.run(term, () -> {
                 group.beginTerm(term);
-                LeadershipAcquired event = new LeadershipAcquired(term.name(), term.holder(), term.epoch());
-                calls().run("a listener of LeadershipAcquired", () -> events.publish(event));
+                new AcquiredListeners(events, group, runtime).prepare(term);
             });
             jobs.onTerm(term);
             startsContainers = !term.isSurrendering();
@@ -272,6 +275,9 @@ public final class ManagedLease {
             calls().run("a listener of LeadershipLost", () -> failures.addAll(events.publish(event)));
             group.awaitStopped();
             jobs.writeRecords(term);
+            if (ORDERLY.contains(reason)) {
+                jobs.handOver(term);
+            }
             if (!failures.isEmpty()) {
                 IllegalStateException unconfirmed = new IllegalStateException(
                         "A listener of LeadershipLost failed, so the lease expires instead of being released");

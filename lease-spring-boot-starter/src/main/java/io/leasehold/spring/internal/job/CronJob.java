@@ -1,8 +1,11 @@
 package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.spring.internal.work.DueTimes;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +13,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.Trigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
@@ -25,6 +32,11 @@ final class CronJob extends ScheduledJob {
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
     private final AtomicBoolean postponed = new AtomicBoolean();
+
+    /** The first time that this instance has neither begun nor deliberately skipped. It counts only in {@link #dueIn}. */
+    private final AtomicReference<Instant> due = new AtomicReference<>(Instant.MIN);
+
+    private volatile @Nullable Lease dueIn;
 
     CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         super(control, scheduler, clock);
@@ -71,6 +83,10 @@ final class CronJob extends ScheduledJob {
 
     private void resume(Instant time) {
         postponed.set(false);
+        submit(time);
+    }
+
+    private void submit(Instant time) {
         try {
             Future<?> unused = scheduler.schedule(task.forScheduler(() -> run(time)), time);
         } catch (RejectedExecutionException shuttingDown) {
@@ -80,13 +96,30 @@ final class CronJob extends ScheduledJob {
     }
 
     private void run(Instant time) {
+        boolean leads = !isCancelled() && !task.isStandby();
         try {
             if (!isCancelled()) {
-                control.runWithoutCatchUp(time, term -> true);
+                control.runWithoutCatchUp(time, term -> {
+                    pass(time);
+                    return true;
+                });
             }
         } finally {
+            if (leads) {
+                pass(time);
+            }
             called.remove(time);
         }
+    }
+
+    /** Also passes the times since then, which Spring skips during a run. */
+    private void pass(Instant time) {
+        Instant now = clock.instant();
+        raiseDue(control.schedule().first(now.isAfter(time) ? now : time));
+    }
+
+    private void raiseDue(Instant time) {
+        due.accumulateAndGet(time, BinaryOperator.maxBy(Comparator.naturalOrder()));
     }
 
     @Override
@@ -94,16 +127,53 @@ final class CronJob extends ScheduledJob {
         if (term == null || isCancelled()) {
             return;
         }
-        Instant first =
+        Instant own =
                 Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(timer.next(), Schedule.NEVER));
-        Instant missed = firstTime.missedBefore(first, term);
+        Instant missed = firstTime.missedBefore(own, term);
         // Before the first epoch, the application was only starting.
         if (missed != null && term.epoch() > 1) {
             recorder.missed(term, missed, REMEDY);
         }
-        JobRecord record = recorder.beginTerm(term, first, null);
+        JobRecord record = recorder.beginTerm(term, own, null);
+        Instant left = record == null ? null : leftByPredecessor(term, record, own);
+        Instant first = Objects.requireNonNullElse(left, own);
+        raiseDue(first);
+        dueIn = term;
         if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
             recorder.missed(term, record.next(), REMEDY);
         }
+        if (left != null) {
+            called.add(left);
+            submit(left);
+        }
+    }
+
+    /** The last time that has passed during an orderly hand-over. Null if there is none, or this instance's own call is due. */
+    private @Nullable Instant leftByPredecessor(Lease term, JobRecord record, Instant own) {
+        Instant now = clock.instant();
+        if (!handsOver() || term.isSurrendering() || !own.isAfter(now)) {
+            return null;
+        }
+        Instant since = DueTimes.leftTo(term, recorder.name(), now);
+        if (since == null || since.isAfter(now)) {
+            return null;
+        }
+        Instant time = control.schedule().latest(since, now);
+        return time.isBefore(record.next()) || time.equals(record.last()) ? null : time;
+    }
+
+    /** Beside ShedLock, an instance without the starter may have run the time. */
+    private boolean handsOver() {
+        return recorder.isStored()
+                && !control.isPaused()
+                && !MergedAnnotations.from(task.definition().method().method(), SearchStrategy.TYPE_HIERARCHY)
+                        .isPresent("net.javacrumbs.shedlock.spring.annotation.SchedulerLock");
+    }
+
+    @Override
+    public DueTimes.@Nullable Due dueAfter(Lease term) {
+        Instant since = Objects.requireNonNull(due.get());
+        Instant until = clock.instant().plus(Terms.of(term).settings().ttl());
+        return term.equals(dueIn) && !since.isAfter(until) && handsOver() ? new DueTimes.Due(since, until) : null;
     }
 }

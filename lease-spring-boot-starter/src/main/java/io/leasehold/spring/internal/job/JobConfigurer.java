@@ -33,7 +33,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private final boolean records;
     private final StringValueResolver values;
     private final BooleanSupplier closed;
-    private final OneTimeJobs oneTime = new OneTimeJobs();
+
     private final Map<String, List<MethodSchedules>> byTask = new HashMap<>();
 
     /** The schedules of each bean's latest instance. */
@@ -55,12 +55,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     /** To be called just before Spring creates the method's tasks. */
     public void add(JobMethod method) {
-        oneTime.add(method);
-        if (method.schedules() == 0) {
-            install();
-            return;
-        }
-        MethodSchedules schedules = new MethodSchedules(method);
+        MethodSchedules schedules = new MethodSchedules(method, values);
         if (register(schedules)) {
             resolve(schedules, false);
         }
@@ -88,7 +83,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private void resolve(MethodSchedules schedules, boolean cronFirst) {
         JobMethod method = schedules.method();
         BooleanSupplier cancelled = () -> closed.getAsBoolean() || !schedules.equals(byName.get(method.name()));
-        for (int number : schedules.resolve(values, cronFirst)) {
+        for (int number : schedules.resolve(cronFirst)) {
             if (method.lease() != null) {
                 DisabledJob unused = method.lease()
                         .get()
@@ -120,9 +115,8 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     private synchronized void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
-        if (registrar != null && scheduler != null && (hasJobs || oneTime.hasLeaderOnly()) && !installed) {
-            registrar.setTaskScheduler(
-                    new JobScheduler(scheduler, this::methodOf, this::runningBeside, oneTime, records));
+        if (registrar != null && scheduler != null && hasJobs && !installed) {
+            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, this::runningBeside, records));
             installed = true;
         }
     }
@@ -167,17 +161,18 @@ public final class JobConfigurer implements SchedulingConfigurer {
         return found == null || found.method().lease() == null ? null : found;
     }
 
-    /**
-     * Warns of jobs that nothing schedules, or whose tasks have bypassed the scheduler. To be called when the application has
-     * started.
-     *
-     * @param mayLead whether this instance can keep the lease from one that would run them
-     */
-    public synchronized void warnOfMissingJobs(boolean mayLead) {
+    /** The names of the jobs that have a schedule which isn't switched off. */
+    public List<String> activeJobs() {
+        return byName.values().stream()
+                .filter(known -> known.method().lease() != null && !known.isSwitchedOff())
+                .map(known -> known.method().name())
+                .sorted()
+                .toList();
+    }
+
+    /** Warns of jobs whose tasks have bypassed the scheduler. To be called when the application has started. */
+    public synchronized void warnOfMissingJobs() {
         if (registrar == null) {
-            if (hasJobs && mayLead) {
-                warnOfUnscheduledJobs();
-            }
             return;
         }
         Set<String> tasks = new HashSet<>();
@@ -195,17 +190,5 @@ public final class JobConfigurer implements SchedulingConfigurer {
                             + " scheduler or their tasks. Set the scheduler in a SchedulingConfigurer bean",
                     missing);
         }
-    }
-
-    private void warnOfUnscheduledJobs() {
-        LOG.warn(
-                "Nothing schedules the jobs {} on this instance, so no instance runs them while this one leads. Add @EnableScheduling,"
-                        + " or set lease.candidate=false if only other instances should lead",
-                byName.values().stream()
-                        .map(MethodSchedules::method)
-                        .filter(method -> method.lease() != null)
-                        .map(JobMethod::name)
-                        .sorted()
-                        .toList());
     }
 }

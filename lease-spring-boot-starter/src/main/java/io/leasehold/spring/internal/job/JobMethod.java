@@ -13,7 +13,7 @@ import org.springframework.aop.support.AopUtils;
  * A {@code @Scheduled} method of one bean.
  *
  * @param bean the bean, with the advice of {@code @LeaderOnly}
- * @param schedules the number of its annotations
+ * @param schedules the number of its cron expressions and intervals
  * @param lease null if the method runs on every instance; not resolved before the method is scheduled
  * @param catchUp null if missed runs aren't caught up
  */

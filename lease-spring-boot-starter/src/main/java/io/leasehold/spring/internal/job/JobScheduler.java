@@ -24,7 +24,7 @@ final class JobScheduler implements TaskScheduler {
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
     private final Function<Runnable, List<String>> runningBeside;
-    private final OneTimeJobs oneTime;
+
     private final boolean records;
 
     /** @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule */
@@ -32,12 +32,11 @@ final class JobScheduler implements TaskScheduler {
             TaskScheduler delegate,
             BiFunction<Runnable, Object, @Nullable MethodSchedules> methods,
             Function<Runnable, List<String>> runningBeside,
-            OneTimeJobs oneTime,
             boolean records) {
         this.delegate = delegate;
         this.methods = methods;
         this.runningBeside = runningBeside;
-        this.oneTime = oneTime;
+
         this.records = records;
     }
 
@@ -52,12 +51,14 @@ final class JobScheduler implements TaskScheduler {
         if (method == null) {
             return delegate.schedule(task, trigger);
         }
-        return add(method, task, clock -> new Schedule.Cron((CronTrigger) trigger, clock.getZone()));
+        return add(method, task, clock -> method.cron((CronTrigger) trigger, clock.getZone()));
     }
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, Instant startTime) {
-        return delegate.schedule(oneTime.guard(task), startTime);
+        Schedule once = new Schedule.Once(startTime);
+        MethodSchedules method = methods.apply(task, once);
+        return method == null ? delegate.schedule(task, startTime) : add(method, task, clock -> once);
     }
 
     @Override
@@ -91,10 +92,13 @@ final class JobScheduler implements TaskScheduler {
         JobTask.advise(method);
         Clock clock = clockOf(method, task);
         Schedule schedule = times.apply(clock);
-        Mode mode = method.catchUp() == null ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
+        // Beside other schedules, a single run belongs to each start. It is numbered last, so that they keep their
+        // names.
+        int others = schedule instanceof Schedule.Once ? method.schedules() : 0;
+        Mode mode = method.catchUp() == null || others > 0 ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
         return lease.jobs()
-                .add(method.name(), 1, name -> create(definition, schedules.entry(name), clock))
+                .add(method.name(), others + 1, name -> create(definition, schedules.entry(name), clock))
                 .timer
                 .future();
     }
@@ -110,6 +114,11 @@ final class JobScheduler implements TaskScheduler {
         if (definition.mode() == Mode.CAUGHT_UP) {
             return new CatchUpJob(control, first, delegate, clock);
         }
+        if (schedule instanceof Schedule.Once once) {
+            OneTimeJob job = new OneTimeJob(control, once.start(), delegate, clock);
+            job.start();
+            return job;
+        }
         if (schedule instanceof Schedule.Cron) {
             CronJob job = new CronJob(control, first, delegate, clock);
             job.start();
@@ -123,7 +132,9 @@ final class JobScheduler implements TaskScheduler {
     private Mode modeOf(Schedule schedule, LeaseWork lease) {
         boolean isFrequent = schedule instanceof Schedule.Interval interval
                 && interval.period().compareTo(SHORTEST_RECORDED_INTERVAL) < 0;
-        return records && lease.keepsState() && !isFrequent ? Mode.RECORDED : Mode.IN_MEMORY;
+        return records && lease.keepsState() && !isFrequent && !(schedule instanceof Schedule.Once)
+                ? Mode.RECORDED
+                : Mode.IN_MEMORY;
     }
 
     /** Spring's router hides the clock of the scheduler that it selects for a task, but a trigger gets to see it. */

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.job;
 
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Set;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
 
@@ -16,12 +18,18 @@ import org.springframework.util.StringValueResolver;
  */
 final class MethodSchedules {
     private final JobMethod method;
+    private final StringValueResolver values;
     private final Set<Object> scheduled = new HashSet<>();
     private final FormerNames formerNames;
+    private final List<Scheduled> annotations;
     private int disabled;
+    private int oneTime;
 
-    MethodSchedules(JobMethod method) {
+    MethodSchedules(JobMethod method, StringValueResolver values) {
+        this.values = values;
         this.method = method;
+        this.annotations = List.copyOf(AnnotatedElementUtils.getMergedRepeatableAnnotations(
+                method.method(), Scheduled.class, Schedules.class));
         this.formerNames = new FormerNames(method.name());
     }
 
@@ -34,11 +42,10 @@ final class MethodSchedules {
      *
      * @param cronFirst true for the beans that exist when scheduling starts; later ones follow the order of the annotations
      */
-    List<Integer> resolve(StringValueResolver values, boolean cronFirst) {
+    List<Integer> resolve(boolean cronFirst) {
         List<Integer> numbers = new ArrayList<>();
         int number = 0;
-        for (Scheduled each : AnnotatedElementUtils.getMergedRepeatableAnnotations(
-                method.method(), Scheduled.class, Schedules.class)) {
+        for (Scheduled each : annotations) {
             String cron = values.resolveStringValue(each.cron());
             number += StringUtils.hasLength(cron) || (!cronFirst && isInterval(each)) ? 1 : 0;
             if (Scheduled.CRON_DISABLED.equals(cron)) {
@@ -51,6 +58,32 @@ final class MethodSchedules {
         return numbers;
     }
 
+    boolean isSwitchedOff() {
+        return annotations.stream()
+                .allMatch(each -> Scheduled.CRON_DISABLED.equals(values.resolveStringValue(each.cron())));
+    }
+
+    /** With {@code catchUp}, a daily time is also due once on the days when the clocks change. */
+    Schedule cron(CronTrigger trigger, ZoneId ofScheduler) {
+        return new Schedule.Cron(
+                trigger,
+                ofScheduler,
+                method.catchUp() == null
+                        ? null
+                        : WallClockTimes.of(trigger.getExpression(), zoneOf(trigger, ofScheduler)));
+    }
+
+    /** A trigger doesn't expose its zone, but compares it. */
+    private ZoneId zoneOf(CronTrigger trigger, ZoneId ofScheduler) {
+        return annotations.stream()
+                .map(each -> values.resolveStringValue(each.zone()))
+                .filter(StringUtils::hasText)
+                .map(zone -> StringUtils.parseTimeZoneString(zone).toZoneId())
+                .filter(zone -> trigger.equals(new CronTrigger(trigger.getExpression(), zone)))
+                .findFirst()
+                .orElse(ofScheduler);
+    }
+
     private static boolean isInterval(Scheduled each) {
         return each.fixedRate() >= 0
                 || each.fixedDelay() >= 0
@@ -59,6 +92,9 @@ final class MethodSchedules {
 
     /** Returns false if the task must be that of another bean. */
     synchronized boolean claim(Object schedule) {
+        if (schedule instanceof Schedule.Once) {
+            return scheduled.size() + disabled + oneTime++ < annotations.size();
+        }
         return scheduled.size() + disabled < method.schedules() && scheduled.add(schedule);
     }
 

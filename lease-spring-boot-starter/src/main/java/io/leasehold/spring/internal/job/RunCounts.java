@@ -61,13 +61,14 @@ final class RunCounts {
             overdue = Duration.between(isRunning() && !record.failed() ? due : record.next(), now);
         }
         Instant afterRun = isDelay ? schedule.after(now, now) : following;
+        // During a run, the scheduler may not have chosen the next time yet.
+        Instant next = isRunning() && (nextRun == null || nextRun.isBefore(now)) ? afterRun : nextRun;
         return new JobStatus(
                 name,
                 schedule.toString(),
                 record == null ? null : record.last(),
                 record != null && record.failed(),
-                // During a run, the scheduler may not have chosen the next time yet.
-                isRunning() && (nextRun == null || nextRun.isBefore(now)) ? afterRun : nextRun,
+                Schedule.NEVER.equals(next) ? null : next,
                 isRunning(),
                 overdue.isNegative() ? Duration.ZERO : overdue,
                 successes,

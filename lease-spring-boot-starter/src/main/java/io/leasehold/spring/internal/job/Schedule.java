@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.scheduling.support.SimpleTriggerContext;
@@ -30,12 +31,24 @@ sealed interface Schedule {
     /** Identifies the schedule in the job's record, so that a leader can detect a change. This is a stored format. */
     String id();
 
-    /** A cron expression. The zone applies unless the trigger has its own. */
-    record Cron(CronTrigger trigger, ZoneId zone) implements Schedule {
+    /**
+     * A cron expression. The zone applies unless the trigger has its own.
+     *
+     * @param wallClock replaces the trigger's times; null to follow the trigger
+     */
+    record Cron(CronTrigger trigger, ZoneId zone, @Nullable WallClockTimes wallClock) implements Schedule {
         private static final Instant REFERENCE = Instant.parse("2001-01-01T00:00:00Z");
+
+        Cron(CronTrigger trigger, ZoneId zone) {
+            this(trigger, zone, null);
+        }
 
         @Override
         public Instant first(Instant now) {
+            return wallClock == null ? firstOfTrigger(now) : wallClock.first(now);
+        }
+
+        private Instant firstOfTrigger(Instant now) {
             return Objects.requireNonNullElse(
                     trigger.nextExecution(new SimpleTriggerContext(Clock.fixed(now, zone))), NEVER);
         }
@@ -71,7 +84,7 @@ sealed interface Schedule {
         /** Includes a sample run time to identify the time zone, which the trigger doesn't expose. */
         @Override
         public String id() {
-            return this + " from " + first(REFERENCE);
+            return this + " from " + firstOfTrigger(REFERENCE);
         }
 
         @Override
@@ -129,6 +142,39 @@ sealed interface Schedule {
         @Override
         public String toString() {
             return (isFixedRate ? "fixed rate " : "fixed delay ") + period;
+        }
+    }
+
+    /** A single run, at the end of the initial delay or later. */
+    record Once(Instant start) implements Schedule {
+        @Override
+        public Instant first(Instant now) {
+            return start.isAfter(now) ? start : now;
+        }
+
+        @Override
+        public Instant after(Instant scheduled, Instant ended) {
+            return NEVER;
+        }
+
+        @Override
+        public Instant latest(Instant due, Instant now) {
+            return due;
+        }
+
+        @Override
+        public Instant afterChange(JobRecord before, Instant now) {
+            return first(now);
+        }
+
+        @Override
+        public String id() {
+            return toString();
+        }
+
+        @Override
+        public String toString() {
+            return "once";
         }
     }
 }

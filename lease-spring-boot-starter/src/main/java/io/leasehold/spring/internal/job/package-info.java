@@ -3,7 +3,7 @@
  * change in any release.
  *
  * <p>At startup, {@code JobConfigurer} puts a {@code JobScheduler} in front of the application's scheduler. That
- * creates a {@code CronJob}, an {@code IntervalJob} or a {@code CatchUpJob} for each schedule. To follow one run, read
+ * creates a {@code CronJob}, an {@code IntervalJob}, a {@code OneTimeJob} or a {@code CatchUpJob} for each schedule. To follow one run, read
  * in this order:
  *
  * <ol>

@@ -3,6 +3,8 @@ package io.leasehold.spring.internal.leaderonly;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.spring.internal.runtime.Candidacy;
+import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseWork;
@@ -15,8 +17,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
 /** Checks the durations in {@link LeaderOnly}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
 final class ScheduledMethods {
@@ -24,6 +32,7 @@ final class ScheduledMethods {
 
     private static final Duration LONGEST = Duration.ofDays(366);
 
+    private final ConfigurableListableBeanFactory beans;
     private final EmbeddedValueResolver values;
     private final LeaseResolver leases;
     private final SetupProblems problems;
@@ -34,6 +43,7 @@ final class ScheduledMethods {
 
     ScheduledMethods(
             ConfigurableListableBeanFactory beans, LeaseResolver leases, boolean records, SetupProblems problems) {
+        this.beans = beans;
         this.problems = problems;
         this.values = new EmbeddedValueResolver(beans);
         this.leases = leases;
@@ -54,7 +64,8 @@ final class ScheduledMethods {
                     ? method.annotation()
                     : AnnotatedElementUtils.findMergedAnnotation(method.method(), LeaderOnly.class);
             problems.collect(() -> {
-                Duration catchUp = parse(annotation, method.toString(), scheduled.contains(method));
+                Duration catchUp =
+                        parse(annotation, method.toString(), method.isScheduled() ? null : "it needs @Scheduled");
                 if (catchUp != null) {
                     catchUps.put(method, catchUp);
                 }
@@ -65,7 +76,12 @@ final class ScheduledMethods {
             }
         }
         LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
-        problems.collect(() -> parse(ofType, type.getName(), !scheduled.isEmpty()));
+        problems.collect(() -> parse(
+                ofType,
+                type.getName(),
+                scheduled.isEmpty()
+                        ? "on a class, it needs @Scheduled with a cron expression, a fixed rate or a fixed delay"
+                        : null));
         if (ofType != null && !ofType.stuckAfter().isEmpty()) {
             problems.collect(() -> parseLimit(ofType.stuckAfter(), type.getName(), !scheduled.isEmpty()));
         }
@@ -76,16 +92,14 @@ final class ScheduledMethods {
         }
     }
 
-    private @Nullable Duration parse(@Nullable LeaderOnly annotation, String where, boolean repeats) {
+    /** @param obstacle why {@code catchUp} has no effect there; null if it has one */
+    private @Nullable Duration parse(@Nullable LeaderOnly annotation, String where, @Nullable String obstacle) {
         if (annotation == null || annotation.catchUp().isEmpty()) {
             return null;
         }
         String problem = "@LeaderOnly(catchUp = \"" + annotation.catchUp() + "\") on " + where;
-        if (!repeats) {
-            throw new LeaseConfigurationException(
-                    problem
-                            + " has no effect: it needs @Scheduled with a cron expression, a fixed rate or a fixed delay.",
-                    "Remove catchUp.");
+        if (obstacle != null) {
+            throw new LeaseConfigurationException(problem + " has no effect: " + obstacle + ".", "Remove catchUp.");
         }
         return parseDuration(annotation.catchUp(), problem, "how late a run may be");
     }
@@ -142,6 +156,34 @@ final class ScheduledMethods {
     void prepare() {
         catchUps.keySet().forEach(method -> problems.collect(() -> leaseOf(method)));
         problems.collect(configurer::adviseAll);
+        problems.collect(this::requireScheduling);
+    }
+
+    /** An instance that leads without a scheduler keeps the jobs from running anywhere. */
+    private void requireScheduling() {
+        if (hasBean(ScheduledAnnotationBeanPostProcessor.class) || !mayLeadInProduction()) {
+            return;
+        }
+        List<String> jobs = configurer.activeJobs();
+        if (!jobs.isEmpty()) {
+            throw new LeaseConfigurationException(
+                    "Nothing schedules the jobs " + jobs + ", so no instance would run them while this one leads.",
+                    "Add @EnableScheduling. If only other instances should lead, set lease.candidate=false. To switch a"
+                            + " job off, set its cron expression to '-'.");
+        }
+    }
+
+    /** A context that no {@code SpringApplication} has started is usually that of a test. */
+    private boolean mayLeadInProduction() {
+        return hasBean(ApplicationArguments.class)
+                && !TestDetection.isTest(beans)
+                && SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME) == null
+                && Candidacy.isCandidate(
+                        beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class));
+    }
+
+    private boolean hasBean(Class<?> type) {
+        return beans.getBeanNamesForType(type, false, false).length > 0;
     }
 
     private LeaseWork leaseOf(LeaderOnlyMethod method) {

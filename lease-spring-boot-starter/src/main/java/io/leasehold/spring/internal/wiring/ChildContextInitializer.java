@@ -3,7 +3,6 @@ package io.leasehold.spring.internal.wiring;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.leaderonly.ContextHierarchy;
-import io.leasehold.spring.internal.runtime.Candidacy;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -36,7 +35,7 @@ final class ChildContextInitializer implements ApplicationContextInitializer<Con
                     && started.getApplicationContext().equals(context)) {
                 context.getBeansOfType(JobConfigurer.class, false, false)
                         .values()
-                        .forEach(jobs -> jobs.warnOfMissingJobs(Candidacy.isCandidate(context)));
+                        .forEach(JobConfigurer::warnOfMissingJobs);
             }
         });
     }

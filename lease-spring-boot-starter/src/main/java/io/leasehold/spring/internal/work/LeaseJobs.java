@@ -22,6 +22,11 @@ public final class LeaseJobs {
         /** Called with each new term, and with null when it ends. */
         void onTerm(@Nullable Lease term);
 
+        /** What the job leaves to the next leader, or null. Asked when the term's work has finished. */
+        default DueTimes.@Nullable Due dueAfter(Lease term) {
+            return null;
+        }
+
         boolean isCancelled();
 
         Recorder recorder();
@@ -151,6 +156,13 @@ public final class LeaseJobs {
     /** Writes the job records whose writes have failed or were deferred. May block. */
     public void writeRecords(Lease current) {
         jobs.values().forEach(job -> job.recorder().storeAgain(current));
+    }
+
+    /** To be called last in an orderly stop. May block. */
+    public void handOver(Lease ending) {
+        Map<String, DueTimes.Due> byJob = new TreeMap<>();
+        jobs.forEach((name, job) -> byJob.compute(name, (key, absent) -> job.dueAfter(ending)));
+        DueTimes.store(ending, byJob);
     }
 
     /** Calls {@link #writeRecords} for the current term, on a worker. To be called periodically. */

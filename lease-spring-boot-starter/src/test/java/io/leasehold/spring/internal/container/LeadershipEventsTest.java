@@ -58,8 +58,7 @@ class LeadershipEventsTest {
                     .hasExactlyElementsOfTypes(LeadershipAcquired.class, LeadershipLost.class);
             assertThat(container.isRunning()).isFalse();
             assertThat(Objects.requireNonNull(store.read().record()).released()).isFalse();
-            await().untilAsserted(() ->
-                    assertThat(output).contains("can't start", "can't stop", "the lease expires instead"));
+            await().untilAsserted(() -> assertThat(output).contains("can't stop", "the lease expires instead"));
         }
     }
 
@@ -102,11 +101,6 @@ class LeadershipEventsTest {
     }
 
     static class Failing {
-        @Order(0)
-        @EventListener
-        void on(LeadershipAcquired event) {
-            throw new IllegalStateException("can't start");
-        }
 
         @Order(0)
         @EventListener

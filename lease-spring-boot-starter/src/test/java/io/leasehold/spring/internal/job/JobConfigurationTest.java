@@ -59,8 +59,8 @@ class JobConfigurationTest {
         }
     }
 
+    @LeaderOnly(catchUp = "6h")
     static class Once extends WithWork {
-        @LeaderOnly(catchUp = "6h")
         @Scheduled(initialDelay = 1)
         public void run() throws Exception {
             work.run();
@@ -101,9 +101,8 @@ class JobConfigurationTest {
 
     @ParameterizedTest
     @ValueSource(classes = {Unscheduled.class, Once.class})
-    void aCatchUpWithoutARepeatingScheduleFailsTheStart(Class<?> job) {
-        assertThatThrownBy(() -> cluster.lead("01 01:00", job))
-                .hasStackTraceContaining("has no effect: it needs @Scheduled");
+    void aCatchUpWithoutEffectFailsTheStart(Class<?> job) {
+        assertThatThrownBy(() -> cluster.lead("01 01:00", job)).hasStackTraceContaining("it needs @Scheduled");
     }
 
     @Test
@@ -242,7 +241,7 @@ class JobConfigurationTest {
         }));
         context.refresh();
 
-        context.getBean(JobConfigurer.class).warnOfMissingJobs(true);
+        context.getBean(JobConfigurer.class).warnOfMissingJobs();
 
         assertThat(log).contains("The runs of the jobs [job.run] aren't recorded or caught up");
     }

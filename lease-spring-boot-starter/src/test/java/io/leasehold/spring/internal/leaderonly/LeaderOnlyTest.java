@@ -23,14 +23,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
@@ -228,14 +225,6 @@ class LeaderOnlyTest {
         runner().withBean(Work.class, Work::new, definition -> definition.setInitMethodName("run"))
                 .run(context ->
                         assertThat(context).getFailure().hasStackTraceContaining("creates or destroys the bean"));
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aMethodThatRunsOnceAfterTheStartIsWarnedOf(CapturedOutput output) {
-        runner().withBean(OnceAfterTheStart.class)
-                .run(context -> assertThat(context).hasNotFailed());
-        assertThat(output).contains("OnceAfterTheStart.run is scheduled to run once");
     }
 
     @Test

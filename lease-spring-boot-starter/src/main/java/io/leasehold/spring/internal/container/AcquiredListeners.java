@@ -1,0 +1,96 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.Lease;
+import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.internal.container.LeadershipEvents.Failure;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.work.FailureStreak;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** Calls the listeners of {@link LeadershipAcquired}, and retries those that fail as failing work. One thread at a time uses it. */
+final class AcquiredListeners {
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipEvents.class);
+    private static final String NAME = "a listener of LeadershipAcquired";
+
+    private final LeadershipEvents events;
+    private final ContainerGroup group;
+    private final FailureStreak streak;
+    private final LeaseRuntime runtime;
+
+    AcquiredListeners(LeadershipEvents events, ContainerGroup group, LeaseRuntime runtime) {
+        this.events = events;
+        this.group = group;
+        this.streak = group.preparationStreak();
+        this.runtime = runtime;
+    }
+
+    /** Returns when each synchronous listener has succeeded, or the term has begun to end. */
+    void prepare(Lease lease) {
+        Term term = Terms.of(lease);
+        streak.resume();
+        List<Failure> failures = new ArrayList<>();
+        call(() ->
+                failures.addAll(events.publish(new LeadershipAcquired(lease.name(), lease.holder(), lease.epoch()))));
+        Level level = Level.ERROR;
+        while (!failures.isEmpty()) {
+            for (Failure failure : failures) {
+                LOG.atLevel(level)
+                        .setCause(failure.cause())
+                        .log("{}: {} failed. No work begins until it succeeds", lease, NAME);
+            }
+            level = Level.DEBUG;
+            if (!awaitNextAttempt(term, failures)) {
+                return;
+            }
+            List<Failure> earlier = List.copyOf(failures);
+            failures.clear();
+            for (Failure failure : earlier) {
+                try {
+                    call(Objects.requireNonNull(failure.retry()));
+                } catch (Throwable e) {
+                    failures.add(new Failure(e, failure.retry()));
+                }
+            }
+        }
+        if (level == Level.DEBUG) {
+            LOG.info("{}: the listeners of LeadershipAcquired have succeeded, and the work begins", lease);
+        }
+        streak.reset();
+    }
+
+    private void call(Runnable listeners) {
+        group.admission().runningCalls().run(NAME, listeners);
+    }
+
+    /** Returns false if the term is ending. */
+    private boolean awaitNextAttempt(Term term, List<Failure> failures) {
+        if (term.isSurrendering()) {
+            return false;
+        }
+        group.countStartFailure();
+        String failure = streak.failed(
+                "A listener of LeadershipAcquired",
+                FailureStreak.Kind.CONNECTION,
+                failures.get(0).cause().getClass().getName());
+        if (failures.stream().anyMatch(each -> each.retry() == null)) {
+            LOG.warn(
+                    "{}: the failed listener is unknown, so this instance steps down, and the next term retries all",
+                    term);
+            group.lease().stepDown();
+            term.whenSurrendering().join();
+        } else if (streak.needsAnotherInstance() && !term.isAlone() && term.offer()) {
+            LOG.warn("Lease {}: offering the lease to other instances. {}", term.leaseName(), failure);
+        }
+        runtime.either(term.whenSurrendering(), term.whenSurrendering(), Duration.ofNanos(streak.pauseLeftNs()))
+                .join();
+        return !term.isSurrendering();
+    }
+}

@@ -1,0 +1,80 @@
+package io.leasehold.spring.internal.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.TestClock;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.internal.job.JobCluster.Instance;
+import io.leasehold.spring.internal.job.JobCluster.WithWork;
+import io.leasehold.spring.support.ManualScheduler;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** In Berlin, the clocks go forward on 31 March 2030, and back on 27 October, each at 01:00 UTC. */
+@NullMarked
+class DaylightSavingTest {
+    @AutoClose
+    private final JobCluster cluster = new JobCluster();
+
+    static class Nightly extends WithWork {
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(cron = "0 30 2 * * *", zone = "${zone:Europe/Berlin}")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    private Instance lead(Instant time, String zone) {
+        return cluster.start(new ManualScheduler(TestClock.stoppedAt(time), ZoneId.of(zone)), Nightly.class)
+                .awaitLeading();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Europe/Berlin, UTC, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "'', Europe/Berlin, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "Europe/Berlin, UTC, 2030-10-27T00:30:00Z, 2030-10-28T01:30:00Z"
+    })
+    void aJobWithCatchUpRunsOnceOnEachDay(String zone, String ofScheduler, Instant first, Instant second) {
+        cluster.set("zone=" + zone);
+        Instance old = lead(first.minusSeconds(7200), ofScheduler);
+        old.scheduler().runUntil(first.plusSeconds(2400));
+        old.stop();
+
+        lead(first.plusSeconds(2400), ofScheduler).scheduler().runUntil(second);
+
+        assertThat(cluster.runs()).containsExactly(first, second);
+    }
+
+    @Test
+    void aSkippedTimeIsCaughtUp() {
+        Instant change = Instant.parse("2030-03-31T01:00:00Z");
+        lead(change.minusSeconds(3600), "UTC").stop();
+
+        lead(change.plusSeconds(3600), "UTC").scheduler().runDue();
+
+        assertThat(cluster.runs()).containsExactly(change);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0 30 * * * *", "0 */15 2 * * *", "0 0 0/1 * * *", "0 0 0-23 * * *", "@hourly"})
+    void anIntervalFollowsTheChange(String cron) {
+        assertThat(WallClockTimes.of(cron, ZoneId.of("Europe/Berlin"))).isNull();
+    }
+
+    /** There, the clocks skip midnight. */
+    @Test
+    void aMacroIsDueOnEachDay() {
+        WallClockTimes times = Objects.requireNonNull(WallClockTimes.of("@daily", ZoneId.of("America/Havana")));
+
+        assertThat(times.first(Instant.parse("2024-03-09T12:00:00Z"))).isEqualTo("2024-03-10T05:00:00Z");
+    }
+}
