@@ -1,0 +1,5 @@
+package io.leasehold.spring.manual;
+
+interface OrderIndex {
+    void add(long order);
+}
