@@ -323,6 +323,16 @@ final class PostgresDialect extends Dialect {
     }
 
     @Override
+    public boolean isAborted(Connection transaction) throws SQLException {
+        return usesOwnDriver(transaction) && PostgresAutosave.isAborted(transaction);
+    }
+
+    @Override
+    public @Nullable StatementSavepoints beginStatementSavepoints(Connection transaction) throws SQLException {
+        return usesOwnDriver(transaction) ? PostgresAutosave.begin(transaction) : null;
+    }
+
+    @Override
     public void tag(Connection transaction, long key) throws SQLException {
         execute(transaction, "select pg_advisory_xact_lock_shared(?)", key);
     }

@@ -34,17 +34,28 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
     private final @Nullable Object transaction;
 
     private final @Nullable CurrentTransaction enclosing;
+    private final @Nullable EarlyRollback earlyRollback;
     private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
     private final long begunNs = System.nanoTime();
     private volatile Phase phase = Phase.OPEN;
     private boolean suspended;
+    private boolean commitRequested;
     private boolean scopeSucceeded;
     private boolean outcomeUnknown;
     private boolean markedForRollback;
 
-    CurrentTransaction(@Nullable Object transaction, @Nullable CurrentTransaction enclosing) {
+    CurrentTransaction(
+            @Nullable Object transaction,
+            @Nullable CurrentTransaction enclosing,
+            @Nullable EarlyRollback earlyRollback) {
         this.transaction = transaction;
         this.enclosing = enclosing;
+        this.earlyRollback = earlyRollback;
+    }
+
+    @Nullable
+    EarlyRollback earlyRollback() {
+        return earlyRollback;
     }
 
     @Nullable
@@ -97,6 +108,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             // Otherwise the thread's connections may be those of an inner transaction.
             if (!suspended) {
                 commit.begin();
+                // Follows the tag, which opens a lazy connection.
+                if (earlyRollback != null) {
+                    earlyRollback.watch(fencing);
+                }
             }
         }
         return commit;
@@ -163,6 +178,9 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void savepoint(Object savepoint) {
+        if (earlyRollback != null) {
+            earlyRollback.savepointWasSet();
+        }
         commits.values().forEach(commit -> commit.changes().savepoint(savepoint));
     }
 
@@ -173,6 +191,7 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void beforeCommit(boolean readOnly) {
+        commitRequested = true;
         if (transaction == null) {
             write();
         } else if (transaction instanceof JtaTransactionObject jta && !commits.isEmpty() && !jta.isRollbackOnly()) {
@@ -183,6 +202,9 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void beforeCompletion() {
+        if (earlyRollback != null) {
+            earlyRollback.endSavepoints(commitRequested);
+        }
         commits.values().forEach(JoinedCommit::beforeCompletion);
         // Spring reads the mark next. It would report a commit despite a later one.
         markedForRollback = !commits.isEmpty() && hasFinalRollbackMark();

@@ -1,6 +1,6 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.spring.internal.transaction.EarlyRollback;
+import io.leasehold.internal.sql.Dialect;
 import io.leasehold.state.Transactions;
 import java.sql.SQLException;
 import java.util.Map;
@@ -63,8 +63,9 @@ final class JoinedCommit {
 
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
     void write() {
+        requireNoRollback();
         if (changes.hasCheckpoint()) {
-            EarlyRollback.requireNone();
+            fencing.lostRows().requireNone(null);
         }
         boolean isEnclosed = transaction.enclosing() != null;
         if (isEnclosed && transaction.transaction() == null) {
@@ -82,6 +83,7 @@ final class JoinedCommit {
         Transactions.Enlistment found = confirmedEnlistment();
         if (found == null) {
             fencing.warn(reason());
+            checkUnfencedRows();
             state.checkCommit(changes.entries(), changes.removals());
         } else if (waitsForEnclosing) {
             fencing.warn(NotFenced.ENCLOSED);
@@ -90,6 +92,35 @@ final class JoinedCommit {
         } else {
             locked = found.join(changes.entries(), changes.removals());
             included = true;
+        }
+    }
+
+    /** Only a transaction that is neither fenced nor changes the state may commit what follows a caught deadlock. */
+    private void requireNoRollback() {
+        EarlyRollback early = transaction.earlyRollback();
+        Dialect.Rollback found = early == null ? Dialect.Rollback.NONE : early.check();
+        if (found == Dialect.Rollback.CERTAIN && (!changes.isEmpty() || confirmedEnlistment() != null)) {
+            throw new IllegalStateException("The database has rolled this transaction back, as it does after a deadlock,"
+                    + " and the work has caught that exception. Nothing is committed. Let such an exception propagate");
+        }
+        if (found == Dialect.Rollback.POSSIBLE && changes.hasCheckpoint()) {
+            throw new IllegalStateException(
+                    "The database may have rolled this transaction back, as it does after a deadlock, so its checkpoint"
+                            + " can't commit. The work has caught an SQL exception, and an implicit commit hides"
+                            + " whether it caused a rollback. Use delete instead of truncate, and run other DDL outside"
+                            + " the transaction");
+        }
+    }
+
+    /** In a fenced transaction, the fence itself fails if PostgreSQL has aborted it. */
+    private void checkUnfencedRows() {
+        EarlyRollback early = transaction.earlyRollback();
+        if (early != null && early.hasLostRows()) {
+            if (changes.hasCheckpoint()) {
+                fencing.lostRows().requireNone(early.method());
+            } else {
+                fencing.lostRows().add(early.method());
+            }
         }
     }
 

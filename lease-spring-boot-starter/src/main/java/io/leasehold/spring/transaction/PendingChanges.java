@@ -38,6 +38,10 @@ final class PendingChanges {
 
     /** Whether there is more than the record of a job. */
     boolean hasCheckpoint() {
+        return hasCheckpoint(entries, removals);
+    }
+
+    static boolean hasCheckpoint(Map<String, String> entries, Set<String> removals) {
         return !removals.isEmpty()
                 || entries.keySet().stream().anyMatch(key -> !key.startsWith(ReservedEntries.PREFIX));
     }

@@ -11,6 +11,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The transactions that are bound to a thread by Spring, whatever manages them. */
 final class SpringTransactions implements Transactions {
 
+    private static final String REACTIVE_METHODS =
+            "org.springframework.transaction.interceptor.TransactionAspectSupport$ReactiveTransactionSupport";
+
     private final Fencing fencing;
 
     SpringTransactions(Fencing fencing) {
@@ -37,6 +40,10 @@ final class SpringTransactions implements Transactions {
     public boolean join(TermState state, Map<String, String> entries, Set<String> removals) {
         CurrentTransaction transaction = TransactionStack.forCheckpoint(fencing);
         boolean isOnlyFence = entries.isEmpty() && removals.isEmpty();
+        if (transaction == null && PendingChanges.hasCheckpoint(entries, removals)) {
+            requireNoReactiveTransaction();
+            fencing.lostRows().requireNone(null);
+        }
         if (transaction == null || (isOnlyFence && transaction.isSuspended())) {
             return false;
         }
@@ -50,6 +57,15 @@ final class SpringTransactions implements Transactions {
         }
         commit.add(entries, removals);
         return true;
+    }
+
+    /** Only the body of a transactional method shows on the stack. An operator's callback leaves no trace of its transaction. */
+    private static void requireNoReactiveTransaction() {
+        if (StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(REACTIVE_METHODS)))) {
+            throw new IllegalStateException("A checkpoint can't be part of a reactive transaction, because it would survive"
+                    + " a rollback. It wasn't written. Block until the transaction has completed, and commit it then.");
+        }
     }
 
     @Override

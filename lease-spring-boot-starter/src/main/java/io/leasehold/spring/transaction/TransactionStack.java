@@ -49,10 +49,8 @@ final class TransactionStack {
         resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
         frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
         boolean writesRows = !status.isReadOnly() && !ThreadTransaction.isOfBroker(transaction);
-        push(
-                new CurrentTransaction(transaction, enclosing(transaction instanceof JtaTransactionObject)),
-                resources,
-                writesRows);
+        CurrentTransaction enclosing = enclosing(transaction instanceof JtaTransactionObject);
+        push(new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status)), resources, writesRows);
     }
 
     private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writesRows) {
@@ -102,7 +100,7 @@ final class TransactionStack {
                 return null;
             }
         }
-        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true));
+        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true), null);
         push(unnoticed, Map.of(), false);
         return unnoticed;
     }

@@ -37,7 +37,7 @@ class FailedEventsOnServersTest extends FailedEventsTest {
     }
 
     /** The database rolls back the transaction that has changed fewer rows. */
-    private static void loseDeadlock(OrderApplication leader, String url) {
+    static void loseDeadlock(OrderApplication leader, String url) {
         try (SingleConnectionDataSource connection = new SingleConnectionDataSource(url, true)) {
             JdbcTemplate other = new JdbcTemplate(connection);
             other.execute("start transaction");

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.Workers;
-import io.leasehold.spring.internal.transaction.EarlyRollback;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -166,8 +165,6 @@ class FirstStatementTest {
         leader.jdbc().execute("create table shows (id int primary key) select 1 as id");
         AtomicInteger begun = new AtomicInteger();
         Runnable book = () -> leader.inTransaction(() -> {
-            // As in a scheduled run.
-            EarlyRollback.detectInMethod();
             first.run();
             int number = begun.incrementAndGet();
             await().until(() -> begun.get() == 2);

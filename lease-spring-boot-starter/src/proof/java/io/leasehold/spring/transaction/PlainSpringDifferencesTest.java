@@ -79,15 +79,15 @@ class PlainSpringDifferencesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"file, never, 0", "file, always, 1", "jdbc, always, 1"})
-    void aCaughtFailureLosesTheRowsOfAnUnfencedCheckpointUnlessTheDriverSetsSavepoints(
-            String store, String autosave, int rows, @TempDir Path directory) throws SQLException {
-        var application = runner(Database.POSTGRESQL.create() + "&autosave=" + autosave)
+    @CsvSource({"file", "jdbc"})
+    void aCaughtFailureCommitsAtOnceIfTheDriverSetsSavepoints(String store, @TempDir Path directory)
+            throws SQLException {
+        var application = runner(Database.POSTGRESQL.create() + "&autosave=always")
                 .withPropertyValues("lease.store=" + store, "lease.file.path=" + directory);
         lead(application, leader -> {
             leader.store(5, () -> catchDuplicate(() -> leader.insert(5)));
 
-            assertThat(leader.orders()).hasSize(rows);
+            assertThat(leader.orders()).containsExactly(5);
             assertThat(leader.storedState()).isEqualTo(Map.of("last", "5"));
         });
     }

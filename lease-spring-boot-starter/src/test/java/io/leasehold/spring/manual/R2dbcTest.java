@@ -96,6 +96,26 @@ class R2dbcTest {
     }
 
     @Test
+    void aCheckpointIsRefusedInAReactiveMethodButNotAfterIt() {
+        reactive.withUserConfiguration(LeaseDatabase.class, Orders.class, Job.class)
+                .run(context -> {
+                    LeaderState state = context.getBean(LeaderState.class);
+                    Orders orders = context.getBean(Orders.class);
+                    await().ignoreExceptions().untilAsserted(() -> state.commit("last", "0"));
+
+                    assertThatThrownBy(() ->
+                                    orders.run(() -> state.commit("last", "1")).block())
+                            .hasMessageContaining("can't be part of a reactive transaction");
+                    assertThat(state.get("last")).contains("0");
+
+                    orders.run(() -> {})
+                            .then(Mono.fromRunnable(() -> state.commit("last", "2")))
+                            .block();
+                    assertThat(state.get("last")).contains("2");
+                });
+    }
+
+    @Test
     void anOrdinaryDataSourceBeanBreaksTransactional() {
         reactive.withBean(DataSource.class, () -> direct)
                 .withUserConfiguration(Orders.class)
@@ -122,6 +142,12 @@ class R2dbcTest {
 
         Orders(ConnectionFactory connections) {
             this.client = DatabaseClient.create(connections);
+        }
+
+        @Transactional
+        public Mono<Void> run(Runnable body) {
+            body.run();
+            return Mono.empty();
         }
 
         @Transactional

@@ -3,7 +3,6 @@ package io.leasehold.spring.internal.job;
 import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.transaction.CutOff;
-import io.leasehold.spring.internal.transaction.EarlyRollback;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.time.Instant;
 import java.util.concurrent.RejectedExecutionException;
@@ -88,7 +87,6 @@ public final class RunAttempt {
         }
         joined = null;
         returned = false;
-        EarlyRollback.detectInMethod();
         Object result;
         try {
             result = invocation.proceed();

@@ -1,7 +1,6 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.state.TransactionalState;
-import io.leasehold.spring.internal.transaction.EarlyRollback;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.LeaderState;
 import io.leasehold.store.LeaseConfigurationException;
@@ -55,7 +54,6 @@ interface EventTransactions {
         @Override
         public void execute(Runnable work, LeaderState state, String key, @Nullable String position) {
             Boolean joined = template.execute(transaction -> {
-                EarlyRollback.detectIn(transaction);
                 work.run();
                 if (transaction.isRollbackOnly()) {
                     // Spring would roll back without an exception, and the next event would move the position.

@@ -1,0 +1,152 @@
+package io.leasehold.spring.transaction;
+
+import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.Dialects;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import io.leasehold.state.StateStoreException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+
+/**
+ * Detects that the database has discarded the rows of one transaction, although its commit would succeed. That happens if the
+ * work catches an exception: PostgreSQL aborts a transaction after any failed statement, and MySQL and MariaDB go on with a new
+ * one after a deadlock. Used by the transaction's thread.
+ */
+final class EarlyRollback {
+    private static final Logger LOG = LoggerFactory.getLogger(EarlyRollback.class);
+    private static final String SPRING = "org.springframework.transaction.";
+
+    private final Object transaction;
+    private final String method;
+    private boolean mayWatch = true;
+    private Dialect.@Nullable RollbackWatch watch;
+    private Dialect.Rollback found = Dialect.Rollback.NONE;
+    private Dialect.@Nullable StatementSavepoints savepoints;
+    private Set<String> methodsWithSavepoints = Set.of();
+
+    private EarlyRollback(Object transaction, String method) {
+        this.transaction = transaction;
+        this.method = method;
+    }
+
+    /** To be called while the transaction begins. Null if it only reads, or its manager exposes no JDBC connection. */
+    static @Nullable EarlyRollback of(DefaultTransactionStatus status) {
+        if (!ThreadTransaction.HAS_JDBC
+                || status.isReadOnly()
+                || !(status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc)
+                || !jdbc.hasConnectionHolder()) {
+            return null;
+        }
+        String name = status.getTransactionName();
+        return new EarlyRollback(jdbc, name.isEmpty() ? caller() : name);
+    }
+
+    /** The transactions of a {@code TransactionTemplate} usually have no name. */
+    private static String caller() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> !frame.getClassName().startsWith("java."))
+                        .dropWhile(frame -> !frame.getClassName().startsWith(SPRING))
+                        .dropWhile(frame -> frame.getClassName().startsWith(SPRING))
+                        .findFirst()
+                        .map(frame -> frame.getClassName() + "." + frame.getMethodName())
+                        .orElse(""));
+    }
+
+    /** The method that has begun the transaction, or else its name. */
+    String method() {
+        return method;
+    }
+
+    /**
+     * Lets the transaction survive failed statements, if its method is among the given ones. A rollback with too many savepoints
+     * removes the method, because they would fail its large transactions forever. Doesn't throw.
+     */
+    void useSavepointsIfAmong(Set<String> methods) {
+        if (savepoints != null || !methods.contains(method) || ConnectionLookup.isRoutedLazily(transaction)) {
+            return;
+        }
+        try {
+            Connection connection = connection();
+            savepoints = Dialects.ofDriver(connection).beginStatementSavepoints(connection);
+            methodsWithSavepoints = methods;
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("Can't turn on savepoints for a transaction of {}", method, e);
+        }
+    }
+
+    /** To be called before the commit or the rollback, after which the connection may be back in its pool. */
+    void endSavepoints(boolean commits) {
+        Dialect.StatementSavepoints used = savepoints;
+        savepoints = null;
+        if (used != null) {
+            used.end();
+            if (!commits && used.areTooMany()) {
+                methodsWithSavepoints.remove(method);
+            }
+        }
+    }
+
+    /** Starts to watch for a deadlock's rollback, unless that has been tried. Doesn't throw. */
+    void watch(Fencing fencing) {
+        try {
+            Connection connection = mayWatch ? openConnection() : null;
+            if (connection != null) {
+                mayWatch = false;
+                watch = Dialects.ofDriver(connection).watchForRollback(connection);
+            }
+        } catch (SQLException | RuntimeException e) {
+            fencing.warnOnce(
+                    "A transaction can't be watched for a rollback after a caught deadlock: {}",
+                    String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The end of a savepoint also removes all later ones. A watch would mistake that for a rollback. */
+    void savepointWasSet() {
+        mayWatch = false;
+    }
+
+    /** Ends the watch. To be called after the work's last statement. */
+    Dialect.Rollback check() {
+        Dialect.RollbackWatch ended = watch;
+        watch = null;
+        try {
+            if (ended != null) {
+                found = ended.check();
+            }
+            return found;
+        } catch (SQLException e) {
+            // No TransactionException: after one of those, Spring doesn't roll back.
+            throw new StateStoreException("Can't tell whether the database has rolled the transaction back", e);
+        }
+    }
+
+    boolean hasLostRows() {
+        if (check() == Dialect.Rollback.CERTAIN) {
+            return true;
+        }
+        try {
+            Connection connection = openConnection();
+            return connection != null && Dialects.ofDriver(connection).isAborted(connection);
+        } catch (SQLException broken) {
+            // The commit reports it.
+            return false;
+        }
+    }
+
+    /** Null for a lazy connection without a statement, whose database the work may still have to select. */
+    private @Nullable Connection openConnection() {
+        Connection connection = connection();
+        return connection.toString().contains("Lazy Connection proxy") ? null : connection;
+    }
+
+    private Connection connection() {
+        return ((JdbcTransactionObjectSupport) transaction).getConnectionHolder().getConnection();
+    }
+}
