@@ -132,11 +132,11 @@ class StoreCheckTest {
     }
 
     @Test
-    void anAnnotationWithoutEffectGetsAWarning() {
+    void anAnnotationWithoutEffectFailsTheCheck() {
         assertThat(check(runner().withInitializer(
                                 context -> context.getBeanFactory().registerSingleton("report", new Report()))))
-                .anyMatch(line -> line.startsWith("warn  @LeaderOnly has no effect on the bean 'report'"));
-        assertThat(exits).containsExactly(0);
+                .anyMatch(line -> line.matches("fail  .*@LeaderOnly has no effect on the bean 'report'.*"));
+        assertThat(exits).containsExactly(1);
     }
 
     @Test

@@ -70,6 +70,20 @@ public final class CallSearch {
         read(callback);
     }
 
+    /**
+     * Whether the caller checks the lease, or each of the methods that are searched for does so in its own body. A check in the
+     * code that they call may come after part of their work.
+     */
+    boolean findsLeaseCheckIn(LeaderOnlyMethod caller) {
+        visited.addAll(skippable);
+        packages.add(MethodCalls.rootPackageOf(caller.method().getDeclaringClass()));
+        fromCallback(caller);
+        return checksLease
+                || skippable.stream()
+                        .allMatch(called ->
+                                MethodCalls.in(called.method()).stream().anyMatch(CallSearch::isLeaseCheck));
+    }
+
     /** The methods that the code calls. Empty if it checks the lease itself. */
     public List<LeaderOnlyMethod> found() {
         return checksLease ? List.of() : List.copyOf(found);

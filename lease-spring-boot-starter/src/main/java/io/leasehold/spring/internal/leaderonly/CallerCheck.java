@@ -8,6 +8,7 @@ import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Set;
@@ -149,7 +150,7 @@ public final class CallerCheck implements SetupCheck {
         }
     }
 
-    private static String namesOf(List<LeaderOnlyMethod> methods) {
+    static String namesOf(Collection<LeaderOnlyMethod> methods) {
         return methods.stream()
                 .map(LeaderOnlyMethod::shortName)
                 .distinct()

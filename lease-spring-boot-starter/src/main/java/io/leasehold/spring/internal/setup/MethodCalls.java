@@ -56,18 +56,35 @@ public final class MethodCalls {
     }
 
     private static List<Call> read(Method method) {
+        Body body = new Body(method.getDeclaringClass().getClassLoader());
+        return visit(method, body) ? List.copyOf(body.calls) : List.of();
+    }
+
+    /** Passes a method's instructions to the visitor. Returns false if they can't be read. */
+    static boolean visit(Method method, MethodVisitor body) {
         Class<?> type = method.getDeclaringClass();
         try (InputStream code = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
             if (code == null) {
-                return List.of();
+                return false;
             }
-            Body body = new Body(type.getClassLoader());
-            new ClassReader(code).accept(body.of(method), ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-            return List.copyOf(body.calls);
+            new ClassReader(code).accept(select(method, body), ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+            return true;
         } catch (IOException | RuntimeException | LinkageError e) {
             LOG.debug("Can't read the calls of {}", method, e);
-            return List.of();
+            return false;
         }
+    }
+
+    private static ClassVisitor select(Method method, MethodVisitor body) {
+        return new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public @Nullable MethodVisitor visitMethod(
+                    int access, String name, String descriptor, String signature, String[] exceptions) {
+                return name.equals(method.getName()) && descriptor.equals(Type.getMethodDescriptor(method))
+                        ? body
+                        : null;
+            }
+        };
     }
 
     /** The body of a serializable lambda, or the target of a serializable method reference. Empty for any other object. */
@@ -97,8 +114,7 @@ public final class MethodCalls {
         return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
     }
 
-    private static Optional<Call> resolve(
-            @Nullable ClassLoader loader, String owner, String name, String descriptor, Use use) {
+    static Optional<Call> resolve(@Nullable ClassLoader loader, String owner, String name, String descriptor, Use use) {
         Class<?> type = ClassUtils.resolveClassName(Type.getObjectType(owner).getClassName(), loader);
         Class<?>[] parameters =
                 MethodType.fromMethodDescriptorString(descriptor, loader).parameterArray();
@@ -117,18 +133,6 @@ public final class MethodCalls {
         Body(@Nullable ClassLoader loader) {
             super(SpringAsmInfo.ASM_VERSION);
             this.loader = loader;
-        }
-
-        ClassVisitor of(Method method) {
-            return new ClassVisitor(api) {
-                @Override
-                public @Nullable MethodVisitor visitMethod(
-                        int access, String name, String descriptor, String signature, String[] exceptions) {
-                    return name.equals(method.getName()) && descriptor.equals(Type.getMethodDescriptor(method))
-                            ? Body.this
-                            : null;
-                }
-            };
         }
 
         @Override

@@ -208,6 +208,7 @@ class FirstCallsTest {
         return Replica.start(store, customizer.andThen(context -> {
             context.registerBean(LeaderOnlyTest.Scheduling.class);
             context.registerBean(StartupWork.class, () -> new StartupWork(calls));
+            context.registerBean(Starter.class);
         }));
     }
 
@@ -237,21 +238,31 @@ class FirstCallsTest {
         }
     }
 
-    static class StartupWork implements ApplicationRunner {
+    record Starter(StartupWork work) implements ApplicationRunner {
+        @Override
+        public void run(ApplicationArguments arguments) {
+            work.run();
+        }
+
+        @EventListener(ApplicationReadyEvent.class)
+        void ready() {
+            work.ready();
+        }
+    }
+
+    static class StartupWork {
         private final List<String> calls;
 
         StartupWork(List<String> calls) {
             this.calls = calls;
         }
 
-        @Override
         @LeaderOnly
-        public void run(ApplicationArguments arguments) {
+        public void run() {
             calls.add("runner");
         }
 
         @LeaderOnly
-        @EventListener(ApplicationReadyEvent.class)
         public void ready() {
             calls.add("ready");
         }
