@@ -28,7 +28,7 @@ public final class ReservedEntries {
     }
 
     /** An unmodifiable view, so that reading one entry doesn't copy the others. */
-    static Map<String, String> hide(Map<String, String> all) {
+    public static Map<String, String> hide(Map<String, String> all) {
         return Collections.unmodifiableMap(new AbstractMap<String, String>() {
             private volatile @Nullable Set<Entry<String, String>> visible;
 

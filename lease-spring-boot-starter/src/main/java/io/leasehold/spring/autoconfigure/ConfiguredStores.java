@@ -12,8 +12,10 @@ import io.leasehold.store.LeaseStoreException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -32,6 +34,8 @@ final class ConfiguredStores implements LeaseStores {
 
     /** The lease stores by name, except those that the application defines as beans. */
     private final Map<String, LeaseStore> checkedLeases = new ConcurrentHashMap<>();
+
+    private final Map<String, StateStore> states = new ConcurrentHashMap<>();
 
     ConfiguredStores(
             LeaseProperties properties,
@@ -64,11 +68,27 @@ final class ConfiguredStores implements LeaseStores {
     @Override
     public StateStore stateStore(LeaseSettings settings) {
         StateStore state = stateFactory().stateStore(settings);
+        states.put(settings.name(), state);
         LeaseStore lease = checkedLeases.get(settings.name());
         if (lease != null) {
             schedule(() -> changeCheck().checkState(settings, lease, state));
         }
         return state;
+    }
+
+    /** Adds a startup check of a state, unless the application defines that store as a bean. */
+    void checkState(String lease, Consumer<StateStore> check) {
+        StateStore state = states.get(lease);
+        if (state != null) {
+            Check ofState = () -> check.accept(state);
+            changeChecks.add(ofState);
+            stateFactory().scheduleCheck(ofState);
+        }
+    }
+
+    /** Opens a state in order to read it. Creates nothing. */
+    Optional<StateStore> findStateStore(LeaseSettings settings) {
+        return stateFactory().findStateStore(settings);
     }
 
     private void schedule(Check check) {

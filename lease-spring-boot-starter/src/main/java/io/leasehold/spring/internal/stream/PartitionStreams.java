@@ -1,22 +1,29 @@
 package io.leasehold.spring.internal.stream;
 
 import io.leasehold.internal.partition.work.PartitionState;
+import io.leasehold.internal.state.TransactionalState;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.internal.work.LeaderContext;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Runs the streams of a lease on each partition, between the calls of the application's own handler. Thread-safe. */
 final class PartitionStreams implements Partitions.Handler {
     private final Supplier<List<StreamBean>> streams;
+    private final Consumer<TransactionalState> recordNames;
     private final Partitions.Handler application;
     private final Map<Partition, Map<StreamBean, StreamRunner>> running = new ConcurrentHashMap<>();
 
-    PartitionStreams(Supplier<List<StreamBean>> streams, Partitions.Handler application) {
+    PartitionStreams(
+            Supplier<List<StreamBean>> streams,
+            Consumer<TransactionalState> recordNames,
+            Partitions.Handler application) {
         this.streams = streams;
+        this.recordNames = recordNames;
         this.application = application;
     }
 
@@ -24,6 +31,9 @@ final class PartitionStreams implements Partitions.Handler {
     public void begin(Partition partition) {
         PartitionState state = (PartitionState) partition.state();
         LeaderContext.runPartitionStart(state, () -> application.begin(partition));
+        if (partition.number() == 0) {
+            recordNames.accept(state);
+        }
         StreamOwner owner = new StreamOwner(
                 partition.state(),
                 partition.number(),

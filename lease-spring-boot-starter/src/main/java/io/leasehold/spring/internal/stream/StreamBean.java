@@ -20,10 +20,9 @@ final class StreamBean {
     /**
      * What the streams of an application share.
      *
-     * @param names the names of all streams
      * @param readers creates the thread of each reading
      */
-    record Setup(Set<String> names, LeaseRuntime runtime, ThreadFactory readers, EventObserver observer) {}
+    record Setup(LeaseRuntime runtime, ThreadFactory readers, EventObserver observer) {}
 
     final String name;
     final String key;

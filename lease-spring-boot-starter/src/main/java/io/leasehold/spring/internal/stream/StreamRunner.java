@@ -10,7 +10,6 @@ import io.leasehold.spring.internal.stream.StreamReading.Ending;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.internal.work.FailureStreak.Kind;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,29 +52,10 @@ final class StreamRunner {
         this.streak = failures.streak;
         this.activeNs = bean.nowNs();
         failures.resumeAt(owner.state().get(bean.key));
-        warnOfOrphans();
     }
 
     private String withLease(String text) {
         return "Lease " + bean.lease.name() + ": " + StringUtils.uncapitalize(text);
-    }
-
-    /** A renamed bean would begin again without a word. */
-    private void warnOfOrphans() {
-        List<String> positions = owner.state().entries().keySet().stream()
-                .filter(key -> key.startsWith(StreamBean.KEY_PREFIX))
-                .map(key -> key.substring(StreamBean.KEY_PREFIX.length()))
-                .toList();
-        List<String> orphans = positions.stream()
-                .filter(name -> !bean.setup.names().contains(name))
-                .toList();
-        if (!positions.contains(bean.name) && !orphans.isEmpty()) {
-            LOG.warn(
-                    "{} begins without a position, and the state has the positions of {}, which no bean reads. If you"
-                            + " have renamed the bean, give it its old name again",
-                    description,
-                    orphans);
-        }
     }
 
     /** Connects when the back-off is over, ends a reading that is silent, and finishes one that has ended. Doesn't block. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
+import io.leasehold.internal.state.ReservedEntries;
 import io.leasehold.partition.Partition;
 import io.leasehold.partition.PartitionProblem;
 import io.leasehold.partition.Partitions;
@@ -135,6 +136,10 @@ class LeaderStreamTest {
         standby.getBean(TestClock.class).advanceUntilHeld(standby.getBean(LeaderLease.class));
     }
 
+    private static Map<String, String> checkpoints(StateStore store) {
+        return ReservedEntries.hide(store.snapshot());
+    }
+
     private List<Integer> orders() {
         return jdbc.queryForList("select number from orders order by number", Integer.class);
     }
@@ -182,7 +187,7 @@ class LeaderStreamTest {
                     .hasStackTraceContaining("TransactionManager");
 
             assertThat(orders()).containsExactly(1);
-            assertThat(store.snapshot()).isEqualTo(Map.of("stream.orders", "1"));
+            assertThat(checkpoints(store)).isEqualTo(Map.of("stream.orders", "1"));
         });
     }
 
@@ -201,7 +206,7 @@ class LeaderStreamTest {
                     .hasStackTraceContaining("TransactionManager");
 
             assertThat(orders()).containsExactly(1);
-            assertThat(store.snapshot()).isEmpty();
+            assertThat(checkpoints(store)).isEmpty();
         });
     }
 
@@ -242,7 +247,7 @@ class LeaderStreamTest {
                     .hasMessageContaining("rollback-only");
 
             assertThatThrownBy(() -> reading.handle("2", () -> {})).isInstanceOf(CancellationException.class);
-            assertThat(context.getBean(StateStore.class).snapshot()).isEmpty();
+            assertThat(checkpoints(context.getBean(StateStore.class))).isEmpty();
         });
     }
 
@@ -260,12 +265,12 @@ class LeaderStreamTest {
                                     new TransactionSynchronization() {
                                         @Override
                                         public void beforeCompletion() {
-                                            beforeCommit.complete(store.snapshot());
+                                            beforeCommit.complete(checkpoints(store));
                                         }
                                     }));
 
             assertThat(beforeCommit.join()).isEmpty();
-            assertThat(store.snapshot()).isEqualTo(Map.of("stream.orders", "1"));
+            assertThat(checkpoints(store)).isEqualTo(Map.of("stream.orders", "1"));
         });
     }
 
@@ -284,7 +289,7 @@ class LeaderStreamTest {
                                     .execute("call abort_session(session_id())")))
                     .isInstanceOf(RuntimeException.class);
 
-            assertThat(context.getBean(StateStore.class).snapshot()).isEqualTo(Map.of("stream.orders", "1"));
+            assertThat(checkpoints(context.getBean(StateStore.class))).isEqualTo(Map.of("stream.orders", "1"));
         });
     }
 
@@ -307,7 +312,7 @@ class LeaderStreamTest {
                                             })))
                             .hasMessage("a flush fails");
 
-                    assertThat(context.getBean(StateStore.class).snapshot()).isEmpty();
+                    assertThat(checkpoints(context.getBean(StateStore.class))).isEmpty();
                 });
     }
 
@@ -323,7 +328,7 @@ class LeaderStreamTest {
     void aTransactionAroundTheWholeReadIsRefused(CapturedOutput log) {
         application().withBean(TransactionalSource.class).run(context -> {
             await().until(() -> log.toString().contains("Remove @Transactional from read()"));
-            assertThat(context.getBean(StateStore.class).snapshot()).isEmpty();
+            assertThat(checkpoints(context.getBean(StateStore.class))).isEmpty();
         });
     }
 

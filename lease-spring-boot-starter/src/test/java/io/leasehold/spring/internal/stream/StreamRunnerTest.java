@@ -653,15 +653,6 @@ class StreamRunnerTest {
         assertThat(state.entries()).isEmpty();
     }
 
-    @Test
-    void thePositionOfARenamedBeanIsReported(CapturedOutput log) {
-        state.commit("stream.oldName", "7");
-
-        start(blocking);
-
-        assertThat(log).contains("begins without a position, and the state has the positions of [oldName]");
-    }
-
     private static void fail() {
         throw new ArithmeticException("secret");
     }
@@ -687,7 +678,6 @@ class StreamRunnerTest {
                 new StreamLease(settings, null, List.of(), 3, SILENCE),
                 EventTransactions.NONE,
                 new StreamBean.Setup(
-                        Set.of("orders"),
                         clock.runtime(task -> {
                             if (noThreads.get()) {
                                 throw new OutOfMemoryError("no thread");
