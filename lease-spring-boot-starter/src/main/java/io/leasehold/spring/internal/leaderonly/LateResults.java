@@ -11,6 +11,9 @@ import org.springframework.core.ReactiveAdapterRegistry;
 
 /** Recognizes methods whose work continues after they have returned, without depending on Reactor or Kotlin. */
 final class LateResults {
+    private static final String OTHER_THREADS =
+            " Only the calling thread is fenced. In withContext or async, call a bean whose method has @LeaderOnly too.";
+
     private LateResults() {}
 
     /** Kotlin compiles a suspend function to a method with this last parameter. */
@@ -31,18 +34,25 @@ final class LateResults {
     static @Nullable String remedy(Method method) {
         if (isSuspending(method)) {
             return "Remove the modifier suspend, and wrap the body: fun " + method.getName()
-                    + "(...) { runBlocking { ... } }.";
+                    + "(...) { runBlocking { ... } }." + OTHER_THREADS;
         }
         Class<?> type = method.getReturnType();
         if (type == void.class || type == Optional.class) {
             return null;
         }
         String waiting = waitingFor(type);
-        return waiting == null ? null : "Make it return void, and wait for the result in the method" + waiting + ".";
+        return waiting == null
+                ? null
+                : "Make it return void, and wait for the result in the method" + waiting + "."
+                        + (isOfCoroutines(type) ? OTHER_THREADS : "");
+    }
+
+    private static boolean isOfCoroutines(Class<?> type) {
+        return type.getName().startsWith("kotlinx.coroutines.");
     }
 
     private static @Nullable String waitingFor(Class<?> type) {
-        if (type.getName().startsWith("kotlinx.coroutines.")) {
+        if (isOfCoroutines(type)) {
             return ", within runBlocking { ... }";
         } else if (type.getName().equals("reactor.core.publisher.Mono")) {
             return ", with .block()";

@@ -52,7 +52,7 @@ class LateResultsTest {
                 arguments(MonoEventListener.class, "returns Mono", ".block()"),
                 arguments(StageMethod.class, "returns CompletionStage", ".toCompletableFuture().join()"),
                 arguments(FutureMethod.class, "returns Future", ".get()"),
-                arguments(FlowJob.class, "returns Flow", "runBlocking"),
+                arguments(FlowJob.class, "returns Flow", "runBlocking { ... }. Only the calling thread is fenced"),
                 arguments(SuspendFunction.class, "is a suspend function", "fun work(...) { runBlocking {"));
     }
 

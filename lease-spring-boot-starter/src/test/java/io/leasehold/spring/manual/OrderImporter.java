@@ -1,0 +1,23 @@
+package io.leasehold.spring.manual;
+
+import io.leasehold.spring.LeaderOnly;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+@NullMarked
+@Service
+class OrderImporter {
+    private final JdbcClient jdbc;
+
+    OrderImporter(JdbcClient jdbc) {
+        this.jdbc = jdbc;
+    }
+
+    @LeaderOnly
+    @Transactional
+    public void load(String region) {
+        jdbc.sql("insert into imports (region) values (?)").param(region).update();
+    }
+}
