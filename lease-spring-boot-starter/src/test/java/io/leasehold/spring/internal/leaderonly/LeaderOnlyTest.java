@@ -407,12 +407,6 @@ class LeaderOnlyTest {
 
     static class ForeignWork extends PackagePrivateWork {}
 
-    static class OnceAfterTheStart {
-        @LeaderOnly
-        @Scheduled(initialDelay = 0)
-        public void run() {}
-    }
-
     static class DailyWork {
         private final AtomicInteger calls = new AtomicInteger();
 
