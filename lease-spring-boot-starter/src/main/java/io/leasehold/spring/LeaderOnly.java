@@ -39,8 +39,7 @@ import java.lang.annotation.Target;
  * leader continues their schedule.
  *
  * <p>A method whose calls can be skipped must return {@code void} or an {@link java.util.Optional}, which is empty for
- * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. A method that Spring
- * can't intercept is rejected at startup.
+ * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. The start fails for a method that Spring can't intercept, that Spring calls only at startup, or that an unannotated {@code @Scheduled} method of the same object calls.
  *
  * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit}
  * has delayed a call. If other advice repeats or delays a call past the end of the term, the call throws

@@ -147,6 +147,8 @@ final class EarlyRollback {
     }
 
     private Connection connection() {
-        return ((JdbcTransactionObjectSupport) transaction).getConnectionHolder().getConnection();
+        return ((JdbcTransactionObjectSupport) transaction)
+                .getConnectionHolder()
+                .getConnection();
     }
 }

@@ -100,8 +100,9 @@ final class JoinedCommit {
         EarlyRollback early = transaction.earlyRollback();
         Dialect.Rollback found = early == null ? Dialect.Rollback.NONE : early.check();
         if (found == Dialect.Rollback.CERTAIN && (!changes.isEmpty() || confirmedEnlistment() != null)) {
-            throw new IllegalStateException("The database has rolled this transaction back, as it does after a deadlock,"
-                    + " and the work has caught that exception. Nothing is committed. Let such an exception propagate");
+            throw new IllegalStateException(
+                    "The database has rolled this transaction back, as it does after a deadlock,"
+                            + " and the work has caught that exception. Nothing is committed. Let such an exception propagate");
         }
         if (found == Dialect.Rollback.POSSIBLE && changes.hasCheckpoint()) {
             throw new IllegalStateException(

@@ -1,8 +1,8 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.transaction.DiscardedRows;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.StateStoreException;
-import java.sql.SQLTransactionRollbackException;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
@@ -48,13 +48,14 @@ final class LostRows {
         }
         if (!methods.isEmpty()) {
             methodsWithSavepoints.addAll(methods);
-            // The cause makes it a failure of the store, after which a job with catchUp is retried.
+
             throw new StateStoreException(
-                    "The checkpoint wasn't written, because an earlier statement failed in " + String.join(", ", methods)
+                    "The checkpoint wasn't written, because an earlier statement failed in "
+                            + String.join(", ", methods)
                             + " and its exception was caught. The database has discarded that transaction's rows. Repeat"
                             + " the work: on PostgreSQL, the next attempt sets a savepoint before each statement. To skip"
                             + " duplicates at the first attempt, use 'insert ... on conflict do nothing'",
-                    new SQLTransactionRollbackException("The database has rolled the transaction back"));
+                    new DiscardedRows());
         }
     }
 

@@ -63,8 +63,9 @@ final class SpringTransactions implements Transactions {
     private static void requireNoReactiveTransaction() {
         if (StackWalker.getInstance()
                 .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(REACTIVE_METHODS)))) {
-            throw new IllegalStateException("A checkpoint can't be part of a reactive transaction, because it would survive"
-                    + " a rollback. It wasn't written. Block until the transaction has completed, and commit it then.");
+            throw new IllegalStateException(
+                    "A checkpoint can't be part of a reactive transaction, because it would survive"
+                            + " a rollback. It wasn't written. Block until the transaction has completed, and commit it then.");
         }
     }
 

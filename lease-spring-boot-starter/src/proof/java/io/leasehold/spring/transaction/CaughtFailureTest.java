@@ -170,9 +170,9 @@ class CaughtFailureTest {
                 assertThat(leader.storedState()).containsKey(form.name());
                 assertThat(autosave(leader)).as("in the pool").isEqualTo("NEVER");
             }
-            template(leader).executeWithoutResult(status -> assertThat(autosave(leader))
-                    .as("of another method")
-                    .isEqualTo("NEVER"));
+            template(leader)
+                    .executeWithoutResult(status ->
+                            assertThat(autosave(leader)).as("of another method").isEqualTo("NEVER"));
         });
     }
 
@@ -353,20 +353,24 @@ class CaughtFailureTest {
     @Test
     void aCaughtDeadlockFailsAJtaTransaction() throws SQLException {
         String url = Database.MARIADB.create();
-        lead(runner(() -> Jta.xaPool(url), url).withBean(JtaTransactionManager.class, Jta::transactionManager), leader -> {
-            assertThatThrownBy(() -> leader.store(1, () -> catchDeadlock(leader, url)))
-                    .isInstanceOf(RuntimeException.class);
+        lead(
+                runner(() -> Jta.xaPool(url), url).withBean(JtaTransactionManager.class, Jta::transactionManager),
+                leader -> {
+                    assertThatThrownBy(() -> leader.store(1, () -> catchDeadlock(leader, url)))
+                            .isInstanceOf(RuntimeException.class);
 
-            assertThat(leader.orders()).isEmpty();
-            assertThat(leader.storedState()).isEmpty();
-        });
+                    assertThat(leader.orders()).isEmpty();
+                    assertThat(leader.storedState()).isEmpty();
+                });
     }
 
     @Test
     void theEndOfAnEarlierSavepointIsNoRollback() throws SQLException {
         lead(application(Database.MARIADB.create(), "jdbc", Access.JDBC), leader -> {
-            run(leader, Form.OWN_THREAD, () -> service(leader)
-                    .withSavepoint(() -> leader.store(1, () -> insertNew(leader, 1))));
+            run(
+                    leader,
+                    Form.OWN_THREAD,
+                    () -> service(leader).withSavepoint(() -> leader.store(1, () -> insertNew(leader, 1))));
 
             assertThat(leader.orders()).containsExactly(1);
         });
@@ -389,7 +393,8 @@ class CaughtFailureTest {
 
     private static long statements(OrderApplication leader, Runnable work) {
         String query = "show session status like 'Questions'";
-        long before = leader.jdbc().query(query, (row, number) -> row.getLong(2)).get(0);
+        long before =
+                leader.jdbc().query(query, (row, number) -> row.getLong(2)).get(0);
         work.run();
         return leader.jdbc().query(query, (row, number) -> row.getLong(2)).get(0) - before;
     }

@@ -70,10 +70,12 @@ public record StreamNames(String lease, Set<String> own, Set<String> all) {
                 unknown.stream().filter(name -> !hasPosition(name, states)).toList();
         if (!left.isEmpty() && !appeared.isEmpty()) {
             throw new LeaseConfigurationException(
-                    "The lease '" + lease + "' has the position of the stream " + left + ", whose bean is gone, and none"
-                            + " for the new stream " + appeared + ". A renamed stream would repeat or skip events.",
+                    "The lease '" + lease + "' has the position of the stream " + left
+                            + ", whose bean is gone, and none" + " for the new stream " + appeared
+                            + ". A renamed stream would repeat or skip events.",
                     "To keep the position, give the bean its old name, as in @Component(\"" + left.get(0) + "\") or"
-                            + " @Bean(\"" + left.get(0) + "\"). If the new stream should begin without a position, first"
+                            + " @Bean(\"" + left.get(0)
+                            + "\"). If the new stream should begin without a position, first"
                             + " deploy a version with neither stream, and let it lead. See"
                             + " lease-spring-boot-starter/docs/streams.md#renaming-or-replacing-a-stream.");
         }

@@ -78,7 +78,8 @@ class RenamedStreamTest {
         version(streams)
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasStackTraceContaining("stream [orders], whose bean is gone, and none for the new stream [sales]")
+                        .hasStackTraceContaining(
+                                "stream [orders], whose bean is gone, and none for the new stream [sales]")
                         .hasStackTraceContaining("@Component(\"orders\")"));
     }
 
