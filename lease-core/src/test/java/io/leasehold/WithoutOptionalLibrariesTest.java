@@ -25,8 +25,12 @@ import tools.jackson.databind.ObjectMapper;
 /** The library as it is for an application that brings none of the optional jars. */
 class WithoutOptionalLibrariesTest {
     /** What needs the library of its store; everything else needs none. */
-    private static final List<String> WITH_LIBRARY =
-            List.of("io.leasehold.kubernetes.", "io.leasehold.redis.", "io.leasehold.s3.", "io.leasehold.mongodb.");
+    private static final List<String> WITH_LIBRARY = List.of(
+            "io.leasehold.kubernetes.",
+            "io.leasehold.redis.",
+            "io.leasehold.s3.",
+            "io.leasehold.mongodb.",
+            "io.leasehold.internal.sql.PostgresAutosave");
 
     private final URLClassLoader needed = new URLClassLoader(
             Stream.of(

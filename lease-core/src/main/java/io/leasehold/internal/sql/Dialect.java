@@ -305,6 +305,11 @@ public abstract class Dialect {
         return null;
     }
 
+    /** Whether the open transaction may have a snapshot that hides later commits. */
+    public boolean mayHaveSnapshot(Connection transaction) throws SQLException {
+        return transaction.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
+    }
+
     // For subclasses.
 
     static String productOf(Connection connection) throws SQLException {

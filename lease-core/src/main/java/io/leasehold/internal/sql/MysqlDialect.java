@@ -299,6 +299,20 @@ class MysqlDialect extends Dialect {
         };
     }
 
+    /** Sets the isolation level that the transaction already has. The server refuses that once a table was used. */
+    @Override
+    public boolean mayHaveSnapshot(Connection transaction) throws SQLException {
+        if (transaction.getTransactionIsolation() != Connection.TRANSACTION_REPEATABLE_READ) {
+            return false;
+        }
+        try {
+            execute(transaction, "set transaction isolation level repeatable read");
+            return false;
+        } catch (SQLException refused) {
+            return true;
+        }
+    }
+
     private static boolean releaseSavepoint(Connection transaction) throws SQLException {
         try {
             execute(transaction, "release savepoint leasehold");

@@ -12,8 +12,9 @@ import org.postgresql.jdbc.AutoSave;
  * lock. A server with default settings runs out of locks near 13,000 writes. Needs PostgreSQL's driver.
  */
 final class PostgresAutosave implements Dialect.StatementSavepoints {
-    private static final String HAS_MANY_LOCKS =
-            "select (count(*) > 1000)::int from pg_locks where pid = pg_backend_pid() and locktype = 'transactionid'";
+    /** Up to the documented size of the server's lock table, the transaction can't have filled it. */
+    private static final String HAS_MANY_LOCKS = "select (count(*) > current_setting('max_locks_per_transaction')::int"
+            + " * current_setting('max_connections')::int)::int from pg_locks where not fastpath";
 
     private final Connection transaction;
     private final PGConnection driver;

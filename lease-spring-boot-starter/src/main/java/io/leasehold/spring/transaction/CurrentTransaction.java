@@ -191,6 +191,9 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
 
     @Override
     public void beforeCommit(boolean readOnly) {
+        if (earlyRollback != null) {
+            earlyRollback.requireFewSavepoints();
+        }
         commitRequested = true;
         if (transaction == null) {
             write();

@@ -2,6 +2,7 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
+import io.leasehold.spring.internal.transaction.DiscardedRows;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
 import java.sql.Connection;
@@ -23,16 +24,16 @@ final class EarlyRollback {
     private static final String SPRING = "org.springframework.transaction.";
 
     private final Object transaction;
-    private final String method;
+    private final String name;
     private boolean mayWatch = true;
     private Dialect.@Nullable RollbackWatch watch;
     private Dialect.Rollback found = Dialect.Rollback.NONE;
     private Dialect.@Nullable StatementSavepoints savepoints;
-    private Set<String> methodsWithSavepoints = Set.of();
+    private Runnable forgetMethod = () -> {};
 
-    private EarlyRollback(Object transaction, String method) {
+    private EarlyRollback(Object transaction, String name) {
         this.transaction = transaction;
-        this.method = method;
+        this.name = name;
     }
 
     /** To be called while the transaction begins. Null if it only reads, or its manager exposes no JDBC connection. */
@@ -43,8 +44,7 @@ final class EarlyRollback {
                 || !jdbc.hasConnectionHolder()) {
             return null;
         }
-        String name = status.getTransactionName();
-        return new EarlyRollback(jdbc, name.isEmpty() ? caller() : name);
+        return new EarlyRollback(jdbc, status.getTransactionName());
     }
 
     /** The transactions of a {@code TransactionTemplate} usually have no name. */
@@ -54,13 +54,13 @@ final class EarlyRollback {
                         .dropWhile(frame -> !frame.getClassName().startsWith(SPRING))
                         .dropWhile(frame -> frame.getClassName().startsWith(SPRING))
                         .findFirst()
-                        .map(frame -> frame.getClassName() + "." + frame.getMethodName())
+                        .map(StackWalker.StackFrame::getClassName)
                         .orElse(""));
     }
 
-    /** The method that has begun the transaction, or else its name. */
+    /** The transaction's name, or else the class that calls its manager. To be called while it begins or commits. */
     String method() {
-        return method;
+        return name.isEmpty() ? caller() : name;
     }
 
     /**
@@ -68,15 +68,29 @@ final class EarlyRollback {
      * removes the method, because they would fail its large transactions forever. Doesn't throw.
      */
     void useSavepointsIfAmong(Set<String> methods) {
-        if (savepoints != null || !methods.contains(method) || ConnectionLookup.isRoutedLazily(transaction)) {
+        if (savepoints != null || methods.isEmpty() || ConnectionLookup.isRoutedLazily(transaction)) {
+            return;
+        }
+        String method = method();
+        if (!methods.contains(method)) {
             return;
         }
         try {
             Connection connection = connection();
             savepoints = Dialects.ofDriver(connection).beginStatementSavepoints(connection);
-            methodsWithSavepoints = methods;
+            forgetMethod = () -> methods.remove(method);
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Can't turn on savepoints for a transaction of {}", method, e);
+        }
+    }
+
+    /** Throws if the savepoints may have used up the server's locks. The work may have caught the failures of healthy rows. */
+    void requireFewSavepoints() {
+        if (savepoints != null && savepoints.areTooMany()) {
+            throw new StateStoreException(
+                    "The transaction is too large for a savepoint before each statement. Repeat the work, which then"
+                            + " has none. To skip duplicates, use 'insert ... on conflict do nothing'",
+                    new DiscardedRows());
         }
     }
 
@@ -87,7 +101,7 @@ final class EarlyRollback {
         if (used != null) {
             used.end();
             if (!commits && used.areTooMany()) {
-                methodsWithSavepoints.remove(method);
+                forgetMethod.run();
             }
         }
     }
@@ -127,9 +141,10 @@ final class EarlyRollback {
         }
     }
 
+    /** Whether PostgreSQL has aborted the transaction. False if it can't get savepoints, or a duplicate would fail it forever. */
     boolean hasLostRows() {
-        if (check() == Dialect.Rollback.CERTAIN) {
-            return true;
+        if (ConnectionLookup.isRoutedLazily(transaction)) {
+            return false;
         }
         try {
             Connection connection = openConnection();

@@ -64,9 +64,7 @@ final class JoinedCommit {
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
     void write() {
         requireNoRollback();
-        if (changes.hasCheckpoint()) {
-            fencing.lostRows().requireNone(null);
-        }
+
         boolean isEnclosed = transaction.enclosing() != null;
         if (isEnclosed && transaction.transaction() == null) {
             // This scope has probably joined the enclosing transaction, which is checked by itself.
@@ -116,12 +114,8 @@ final class JoinedCommit {
     /** In a fenced transaction, the fence itself fails if PostgreSQL has aborted it. */
     private void checkUnfencedRows() {
         EarlyRollback early = transaction.earlyRollback();
-        if (early != null && early.hasLostRows()) {
-            if (changes.hasCheckpoint()) {
-                fencing.lostRows().requireNone(early.method());
-            } else {
-                fencing.lostRows().add(early.method());
-            }
+        if (early != null && changes.hasCheckpoint()) {
+            fencing.lostRows().requireNone(early);
         }
     }
 

@@ -42,7 +42,6 @@ final class SpringTransactions implements Transactions {
         boolean isOnlyFence = entries.isEmpty() && removals.isEmpty();
         if (transaction == null && PendingChanges.hasCheckpoint(entries, removals)) {
             requireNoReactiveTransaction();
-            fencing.lostRows().requireNone(null);
         }
         if (transaction == null || (isOnlyFence && transaction.isSuspended())) {
             return false;

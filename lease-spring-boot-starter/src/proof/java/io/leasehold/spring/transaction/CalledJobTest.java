@@ -1,17 +1,26 @@
 package io.leasehold.spring.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.clearInvocations;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.verify;
 
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
+import io.leasehold.spring.internal.transaction.Snapshots;
+import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
@@ -20,7 +29,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
@@ -69,16 +82,42 @@ class CalledJobTest {
             }
         }
 
+        @LeaderOnly
+        public void onLeader(Runnable work) {
+            work.run();
+        }
+
         @TransactionalEventListener
         public void afterCommit(Runnable work) {
             work.run();
         }
     }
 
+    /** Builds on the relay's rows. */
+    static class Report {
+        private final Relay relay;
+        private final JdbcTemplate jdbc;
+
+        Report(Relay relay, DataSource database) {
+            this.relay = relay;
+            this.jdbc = new JdbcTemplate(database);
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional
+        public void run() {
+            relay.run();
+            jdbc.update(
+                    "insert into sent values (?)",
+                    -jdbc.queryForList("select id from sent").size());
+        }
+    }
+
     CalledJobTest(Database database) throws SQLException {
         this.database = database;
         cluster.set("spring.datasource.url=" + database.create());
-        leader = cluster.lead("01 00:00", Relay.class);
+        leader = cluster.lead("01 00:00", Relay.class, Report.class);
         transaction = leader.context().getBean(TransactionTemplate.class);
         relay = leader.context().getBean(Relay.class);
         jdbc = new JdbcTemplate(leader.context().getBean(DataSource.class));
@@ -157,6 +196,41 @@ class CalledJobTest {
         leader.rest();
 
         assertThat(sent()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aJobThatHasUsedNoTableWaitsForTheJobThatItCalls(boolean nested) throws Exception {
+        jdbc.update("insert into outbox values (1)");
+        Report report = leader.context().getBean(Report.class);
+        FutureTask<Boolean> call = new FutureTask<>(nested ? () -> relay.onLeader(report::run) : report::run, true);
+
+        transaction.executeWithoutResult(status -> {
+            relay.run();
+            Thread thread = new Thread(call);
+            thread.start();
+            await().until(() -> call.isDone()
+                    || LockSupport.getBlocker(thread) instanceof CompletableFuture.AsynchronousCompletionTask);
+        });
+        call.get();
+
+        assertThat(sent()).containsExactlyInAnyOrder(1, -1);
+    }
+
+    /** The job may still select the database of such a connection. */
+    @Test
+    void aLazyConnectionIsNotOpenedToLookForASnapshot() throws Exception {
+        DataSource pool = spy(new DelegatingDataSource(leader.context().getBean(DataSource.class)));
+        LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(pool);
+        lazy.checkDefaultConnectionProperties();
+        clearInvocations(pool);
+        Method job = Relay.class.getMethod("run");
+
+        new TransactionTemplate(new DataSourceTransactionManager(lazy))
+                .executeWithoutResult(status -> assertThat(Snapshots.mayHideCommitsFrom(job, Relay.class))
+                        .isFalse());
+
+        verify(pool, never()).getConnection();
     }
 
     private void request(int id, Call call) {

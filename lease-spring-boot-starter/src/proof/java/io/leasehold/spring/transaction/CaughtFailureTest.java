@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -170,9 +171,10 @@ class CaughtFailureTest {
                 assertThat(leader.storedState()).containsKey(form.name());
                 assertThat(autosave(leader)).as("in the pool").isEqualTo("NEVER");
             }
-            template(leader)
-                    .executeWithoutResult(status ->
-                            assertThat(autosave(leader)).as("of another method").isEqualTo("NEVER"));
+            TransactionTemplate named = template(leader);
+            named.setName("other");
+            named.executeWithoutResult(status ->
+                    assertThat(autosave(leader)).as("of another method").isEqualTo("NEVER"));
         });
     }
 
@@ -190,24 +192,16 @@ class CaughtFailureTest {
     }
 
     @Test
-    void aCheckpointAfterTheTransactionWaitsForItsRows() throws SQLException {
+    void aDuplicateInATransactionOfItsOwnDoesNotFailALaterCheckpoint() throws SQLException {
         lead(onPostgres(Access.JDBC), leader -> {
             leader.insert(2);
-            Runnable job = () -> service(leader).asLeader(() -> {
-                leader.inTransaction(() -> insertNew(leader, 1, 2));
-                // An ordinary rollback leaves the savepoints on.
-                assertThatThrownBy(() -> leader.inTransaction(() -> leader.insert(2)))
-                        .isInstanceOf(DuplicateKeyException.class);
-                leader.inTransaction(() -> insertNew(leader, 3, 2));
-                leader.state().commit("last", "3");
+
+            service(leader).asLeader(() -> {
+                leader.inTransaction(() -> insertNew(leader, 2));
+                leader.state().commit("last", "2");
             });
 
-            assertThatThrownBy(job::run).hasMessageContaining(LOST);
-            assertThat(leader.storedState()).isEmpty();
-            job.run();
-
-            assertThat(leader.orders()).containsExactly(1, 2, 3);
-            assertThat(leader.storedState()).isEqualTo(Map.of("last", "3"));
+            assertThat(leader.storedState()).isEqualTo(Map.of("last", "2"));
         });
     }
 
@@ -239,19 +233,24 @@ class CaughtFailureTest {
     }
 
     @Test
-    void aRollbackWithManySavepointsTurnsThemOff() throws SQLException {
+    void aTransactionThatIsTooLargeForSavepointsLosesNoRow() throws SQLException {
         lead(onPostgres(Access.JDBC), leader -> {
             assertThatThrownBy(() -> leader.store(1, () -> insertNew(leader, 1)))
                     .hasMessageContaining(LOST);
+            int limit = Objects.requireNonNull(leader.jdbc()
+                    .queryForObject(
+                            "select current_setting('max_locks_per_transaction')::int"
+                                    + " * current_setting('max_connections')::int",
+                            Integer.class));
+            // Just above the limit, the server still has locks for the other tests.
+            Runnable large =
+                    () -> leader.store(1, () -> IntStream.range(2, limit + 10).forEach(leader::insert));
 
-            assertThatThrownBy(() -> leader.store(1, () -> {
-                        assertThat(autosave(leader)).isEqualTo("ALWAYS");
-                        IntStream.range(2, 1100).forEach(leader::insert);
-                        throw new IllegalStateException("Out of locks");
-                    }))
-                    .hasMessage("Out of locks");
+            assertThatThrownBy(large::run).hasMessageContaining("too large");
+            assertThat(leader.storedState()).isEmpty();
+            large.run();
 
-            leader.store(1, () -> assertThat(autosave(leader)).isEqualTo("NEVER"));
+            assertThat(leader.orders()).hasSize(limit + 9);
         });
     }
 
@@ -290,7 +289,8 @@ class CaughtFailureTest {
                 insertNew(leader, 1, 2);
                 leader.state().commit("last", "2");
             });
-            instance.runUntil("03 03:00");
+            // With catchUp, the run is retried before the next day.
+            instance.runUntil("02 03:00");
 
             assertThat(instance.scheduler().failures())
                     .satisfiesExactly(failure -> assertThat(failure).hasMessageContaining(LOST));
@@ -334,7 +334,7 @@ class CaughtFailureTest {
     }
 
     @Test
-    void anUnfencedTransactionCommitsAfterACaughtDeadlockButNoCheckpointFollows() throws SQLException {
+    void anUnfencedTransactionWithoutACheckpointCommitsAfterACaughtDeadlock() throws SQLException {
         String url = Database.MARIADB.create();
         lead(application(url, "file", Access.JDBC), leader -> {
             service(leader).asLeader(() -> {
@@ -342,7 +342,6 @@ class CaughtFailureTest {
                     catchDeadlock(leader, url);
                     leader.insert(2);
                 });
-                assertThatThrownBy(() -> leader.state().commit("last", "2")).hasMessageContaining(LOST);
             });
 
             assertThat(leader.orders()).containsExactly(2);

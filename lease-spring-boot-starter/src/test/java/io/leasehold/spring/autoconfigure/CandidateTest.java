@@ -69,14 +69,19 @@ class CandidateTest {
     }
 
     @Test
-    void aTestOrAJobThatIsSwitchedOffNeedsNoScheduler() {
+    void aTestASingleInstanceOrAJobThatIsSwitchedOffNeedsNoScheduler() {
         Consumer<GenericApplicationContext> test = context -> {
             context.registerBean(TestDetection.MARK, Object.class);
             context.registerBean(Report.class, () -> new Report(runs));
         };
         Consumer<GenericApplicationContext> switchedOff = context -> context.registerBean(SwitchedOff.class);
 
-        for (var application : List.of(test, switchedOff)) {
+        Consumer<GenericApplicationContext> single = context -> {
+            TestPropertyValues.of("lease.store=none", "lease.state.store=none").applyTo(context);
+            context.registerBean(Report.class, () -> new Report(runs));
+        };
+
+        for (var application : List.of(test, switchedOff, single)) {
             try (Replica started = Replica.start(store, application)) {
                 await().until(started.lease()::isHeld);
             }

@@ -1,6 +1,8 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipAcquired;
@@ -40,7 +42,7 @@ final class AcquiredListeners {
         call(() ->
                 failures.addAll(events.publish(new LeadershipAcquired(lease.name(), lease.holder(), lease.epoch()))));
         Level level = Level.ERROR;
-        while (!failures.isEmpty()) {
+        while (remainAny(failures, term)) {
             for (Failure failure : failures) {
                 LOG.atLevel(level)
                         .setCause(failure.cause())
@@ -64,6 +66,18 @@ final class AcquiredListeners {
             LOG.info("{}: the listeners of LeadershipAcquired have succeeded, and the work begins", lease);
         }
         streak.reset();
+    }
+
+    /** Drops the failures of listeners that need another lease. Each lease's event reaches them, and they would block it. */
+    private static boolean remainAny(List<Failure> failures, Term term) {
+        for (Failure failure : List.copyOf(failures)) {
+            if (!term.isSurrendering()
+                    && Causes.of(failure.cause()).stream().anyMatch(NotHolderException.class::isInstance)) {
+                LOG.error("{}: {} needs another lease. Let it check the event's name", term, NAME, failure.cause());
+                failures.remove(failure);
+            }
+        }
+        return !failures.isEmpty();
     }
 
     private void call(Runnable listeners) {

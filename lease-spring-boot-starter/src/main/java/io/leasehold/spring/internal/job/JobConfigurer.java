@@ -164,8 +164,9 @@ public final class JobConfigurer implements SchedulingConfigurer {
     /** The names of the jobs that have a schedule which isn't switched off. */
     public List<String> activeJobs() {
         return byName.values().stream()
-                .filter(known -> known.method().lease() != null && !known.isSwitchedOff())
-                .map(known -> known.method().name())
+                .map(MethodSchedules::method)
+                .filter(job -> job.lease() != null && !JobMethod.isSwitchedOff(job.method(), values))
+                .map(JobMethod::name)
                 .sorted()
                 .toList();
     }

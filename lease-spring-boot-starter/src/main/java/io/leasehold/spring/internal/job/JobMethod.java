@@ -4,10 +4,15 @@ import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseWork;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.util.StringValueResolver;
 
 /**
  * A {@code @Scheduled} method of one bean.
@@ -37,6 +42,16 @@ public record JobMethod(
     /** The bean's name as the application knows it, without the prefix of a scoped bean. */
     public static String nameOf(String beanName) {
         return ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName;
+    }
+
+    /** Whether each schedule of a method has the cron expression {@code -}. */
+    public static boolean isSwitchedOff(Method method, StringValueResolver values) {
+        return annotationsOf(method).stream()
+                .allMatch(each -> Scheduled.CRON_DISABLED.equals(values.resolveStringValue(each.cron())));
+    }
+
+    static Set<Scheduled> annotationsOf(Method method) {
+        return AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
     }
 
     /** The text of the method's task. Spring shows nothing else of a task. */

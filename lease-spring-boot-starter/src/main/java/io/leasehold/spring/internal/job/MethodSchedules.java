@@ -1,13 +1,13 @@
 package io.leasehold.spring.internal.job;
 
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
@@ -17,19 +17,21 @@ import org.springframework.util.StringValueResolver;
  * off keeps its number, so that the others keep their names. Thread-safe.
  */
 final class MethodSchedules {
+    private static final List<Instant> SEASONS =
+            List.of(Instant.parse("2030-01-01T00:00:00Z"), Instant.parse("2030-07-01T00:00:00Z"));
+
     private final JobMethod method;
     private final StringValueResolver values;
     private final Set<Object> scheduled = new HashSet<>();
     private final FormerNames formerNames;
-    private final List<Scheduled> annotations;
+    private final Set<Scheduled> annotations;
     private int disabled;
     private int oneTime;
 
     MethodSchedules(JobMethod method, StringValueResolver values) {
         this.values = values;
         this.method = method;
-        this.annotations = List.copyOf(AnnotatedElementUtils.getMergedRepeatableAnnotations(
-                method.method(), Scheduled.class, Schedules.class));
+        this.annotations = JobMethod.annotationsOf(method.method());
         this.formerNames = new FormerNames(method.name());
     }
 
@@ -58,11 +60,6 @@ final class MethodSchedules {
         return numbers;
     }
 
-    boolean isSwitchedOff() {
-        return annotations.stream()
-                .allMatch(each -> Scheduled.CRON_DISABLED.equals(values.resolveStringValue(each.cron())));
-    }
-
     /** With {@code catchUp}, a daily time is also due once on the days when the clocks change. */
     Schedule cron(CronTrigger trigger, ZoneId ofScheduler) {
         return new Schedule.Cron(
@@ -73,13 +70,18 @@ final class MethodSchedules {
                         : WallClockTimes.of(trigger.getExpression(), zoneOf(trigger, ofScheduler)));
     }
 
-    /** A trigger doesn't expose its zone, but compares it. */
+    /** A trigger doesn't expose its zone, so this finds the annotation's zone that gives its times in winter and in summer. */
     private ZoneId zoneOf(CronTrigger trigger, ZoneId ofScheduler) {
+        Schedule actual = new Schedule.Cron(trigger, ofScheduler);
         return annotations.stream()
-                .map(each -> values.resolveStringValue(each.zone()))
-                .filter(StringUtils::hasText)
-                .map(zone -> StringUtils.parseTimeZoneString(zone).toZoneId())
-                .filter(zone -> trigger.equals(new CronTrigger(trigger.getExpression(), zone)))
+                .map(each -> Objects.toString(values.resolveStringValue(each.zone()), ""))
+                .map(zone -> zone.isBlank()
+                        ? ofScheduler
+                        : StringUtils.parseTimeZoneString(zone).toZoneId())
+                .filter(zone -> {
+                    Schedule candidate = new Schedule.Cron(new CronTrigger(trigger.getExpression(), zone), zone);
+                    return SEASONS.stream().allMatch(time -> actual.first(time).equals(candidate.first(time)));
+                })
                 .findFirst()
                 .orElse(ofScheduler);
     }

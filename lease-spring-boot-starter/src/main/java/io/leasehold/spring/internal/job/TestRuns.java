@@ -9,9 +9,6 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.Schedules;
 
 /**
  * Turns a test's call of a job into a {@link ScheduledRun}. Each run has a recorder of its own, so the job's record can't
@@ -65,7 +62,6 @@ public final class TestRuns {
     private static boolean isScheduled(ProxyMethodInvocation invocation) {
         Method method =
                 AopUtils.getMostSpecificMethod(invocation.getMethod(), AopUtils.getTargetClass(invocation.getProxy()));
-        return !AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class)
-                .isEmpty();
+        return !JobMethod.annotationsOf(method).isEmpty();
     }
 }

@@ -38,6 +38,9 @@ public final class CallSearch {
     private boolean checksLease;
     private boolean acknowledges;
 
+    /** Whether the code calls a {@code @LeaderOnly} method that takes a function, and may so run it only on the leader. */
+    private boolean passesTask;
+
     CallSearch(ConfigurableListableBeanFactory beans, Set<LeaderOnlyMethod> skippable) {
         this.beans = beans;
         this.skippable = skippable;
@@ -79,6 +82,7 @@ public final class CallSearch {
         packages.add(MethodCalls.rootPackageOf(caller.method().getDeclaringClass()));
         fromCallback(caller);
         return checksLease
+                || passesTask
                 || skippable.stream()
                         .allMatch(called ->
                                 MethodCalls.in(called.method()).stream().anyMatch(CallSearch::isLeaseCheck));
@@ -99,6 +103,8 @@ public final class CallSearch {
         if (skippable.contains(advised)) {
             found.add(advised);
         }
+        passesTask |= Stream.of(advised.method().getParameterTypes())
+                .anyMatch(type -> type.isAnnotationPresent(FunctionalInterface.class));
         acknowledges |= MethodCalls.in(advised.method()).stream().anyMatch(CallSearch::isAcknowledgement);
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.spring.internal.work.LeaseWork;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,6 +117,11 @@ final class DeferredRuns {
 
         private void run(Request request) throws Throwable {
             Admission admission = lease.admission();
+            CompletableFuture<Void> prepared = admission.endOfPreparation();
+            if (prepared != null) {
+                // It ends with the term at the latest. A call would give up sooner.
+                prepared.join();
+            }
             try {
                 if (!admission.beginCall(request.caller, method, limit)) {
                     lease.counts().countSkippedCall();

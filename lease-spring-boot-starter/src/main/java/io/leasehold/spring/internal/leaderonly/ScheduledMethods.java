@@ -156,11 +156,10 @@ final class ScheduledMethods {
     void prepare() {
         catchUps.keySet().forEach(method -> problems.collect(() -> leaseOf(method)));
         problems.collect(configurer::adviseAll);
-        problems.collect(this::requireScheduling);
     }
 
     /** An instance that leads without a scheduler keeps the jobs from running anywhere. */
-    private void requireScheduling() {
+    void requireScheduling() {
         if (hasBean(ScheduledAnnotationBeanPostProcessor.class) || !mayLeadInProduction()) {
             return;
         }

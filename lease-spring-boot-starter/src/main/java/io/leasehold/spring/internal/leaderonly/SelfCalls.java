@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.spring.internal.setup.OwnCalls;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
@@ -7,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 
 /** Refuses a method that is scheduled on every instance, and that calls a {@code @LeaderOnly} method behind its bean's proxy. */
 final class SelfCalls {
@@ -24,7 +26,9 @@ final class SelfCalls {
         }
         SelfCalls search = new SelfCalls(caller.type());
         search.read(caller.method());
-        if (!search.bypassed.isEmpty() && !new CallSearch(beans, search.bypassed).findsLeaseCheckIn(caller)) {
+        if (!search.bypassed.isEmpty()
+                && !JobMethod.isSwitchedOff(caller.method(), new EmbeddedValueResolver(beans))
+                && !new CallSearch(beans, search.bypassed).findsLeaseCheckIn(caller)) {
             throw new LeaseConfigurationException(
                     "The @Scheduled method " + caller + " calls the @LeaderOnly method "
                             + CallerCheck.namesOf(search.bypassed)

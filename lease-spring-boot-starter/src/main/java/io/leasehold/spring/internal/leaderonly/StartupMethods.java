@@ -44,7 +44,8 @@ final class StartupMethods {
                         + " instance starts as a standby, so no leader would run it.",
                 "Make it a one-time job: a method without parameters that has @LeaderOnly and"
                         + " @Scheduled(initialDelay = 0), with @EnableScheduling. Each instance runs it when it first"
-                        + " leads. To run it once for all instances, add catchUp. See"
+                        + " leads. To run it once for all instances, add catchUp. In a program that exits after its runner,"
+                        + " remove the annotation, and call a @LeaderOnly method of another bean. See"
                         + " lease-spring-boot-starter/docs/jobs.md#one-time-jobs.");
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.transaction;
 
+import io.leasehold.internal.sql.Dialects;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -29,16 +30,20 @@ public final class Snapshots {
                 .toList();
         return !ThreadTransaction.HAS_JDBC
                 || resources.isEmpty()
-                || !resources.stream().allMatch(Snapshots::readsCommitted);
+                || resources.stream().anyMatch(Snapshots::mayExistIn);
     }
 
-    private static boolean readsCommitted(Object resource) {
+    private static boolean mayExistIn(Object resource) {
+        if (!(resource instanceof ConnectionHolder holder) || holder.getConnectionHandle() == null) {
+            return true;
+        }
+        Connection connection = holder.getConnection();
         try {
-            return resource instanceof ConnectionHolder holder
-                    && holder.getConnectionHandle() != null
-                    && holder.getConnection().getTransactionIsolation() <= Connection.TRANSACTION_READ_COMMITTED;
+            // The probe would open a lazy connection, whose database the method may still have to select.
+            return !connection.toString().startsWith("Lazy Connection proxy")
+                    && Dialects.ofDriver(connection).mayHaveSnapshot(connection);
         } catch (SQLException broken) {
-            return false;
+            return true;
         }
     }
 }

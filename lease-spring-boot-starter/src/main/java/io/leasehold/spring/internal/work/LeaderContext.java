@@ -72,15 +72,6 @@ public final class LeaderContext {
         return false;
     }
 
-    /** The message or {@code @LeaderOnly} call that all others of this work are nested in. */
-    public RunningCalls.@Nullable Call outermostCall() {
-        RunningCalls.Call outermost = null;
-        for (Work each = work; each != null; each = each.outer) {
-            outermost = each.call;
-        }
-        return outermost;
-    }
-
     /** Whether the call was admitted during a drain only because other work was running. It doesn't prolong the drain for others. */
     public boolean isLate() {
         return work != null && work.late;

@@ -4,6 +4,7 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
@@ -90,6 +92,20 @@ class FailedPreparationTest {
                     .last()
                     .extracting("reason")
                     .isEqualTo(SurrenderReason.LISTENER_FAILED);
+        }
+    }
+
+    @Test
+    void aListenerThatNeedsAnotherLeaseDoesNotBlockThisOne() {
+        cache.fails = false;
+        try (Replica leader = start(context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
+            if (event instanceof LeadershipAcquired) {
+                throw new NotHolderException("This process does not hold the lease 'reports'");
+            }
+        })))) {
+            await().until(container::isRunning);
+
+            assertThat(leader.listeners().startFailure()).isNull();
         }
     }
 

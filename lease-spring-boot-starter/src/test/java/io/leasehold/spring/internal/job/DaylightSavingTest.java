@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.job;
 
+import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.TestClock;
@@ -52,6 +53,23 @@ class DaylightSavingTest {
         lead(first.plusSeconds(2400), ofScheduler).scheduler().runUntil(second);
 
         assertThat(cluster.runs()).containsExactly(first, second);
+    }
+
+    static class InThreeZones extends WithWork {
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(cron = "0 0 1 * * *", zone = "America/New_York")
+        @Scheduled(cron = "0 0 2 * * *", zone = "Asia/Tokyo")
+        @Scheduled(cron = "0 0 3 * * *")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @Test
+    void eachScheduleKeepsItsZone() {
+        cluster.lead("01 00:00", InThreeZones.class).runUntil("02 00:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 03:00"), at("01 05:00"), at("01 17:00"));
     }
 
     @Test

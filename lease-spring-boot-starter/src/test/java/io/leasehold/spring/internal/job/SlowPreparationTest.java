@@ -2,7 +2,9 @@ package io.leasehold.spring.internal.job;
 
 import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.support.ManualScheduler;
@@ -14,7 +16,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** A slow listener of {@link LeadershipAcquired} costs no run, and doesn't block the scheduler. */
 @NullMarked
@@ -66,6 +73,35 @@ class SlowPreparationTest {
                 .isZero();
         leader.runUntil("01 04:30");
         assertThat(cluster.runs()).hasSize(2);
+    }
+
+    @Test
+    void aRunThatTheListenerHasDeferredFollowsItHoweverLongItTakes() {
+        JobCluster.Instance leader =
+                cluster.start(new ManualScheduler(at("01 01:30")), OverlapTest.Cron.class, Waking.class, Cache.class);
+        Cache cache = leader.context().getBean(Cache.class);
+        try {
+            cache.loading.join();
+            leader.context().getBean(TestClock.class).advance(Duration.ofSeconds(15));
+        } finally {
+            cache.loaded.complete(true);
+        }
+
+        await().until(() -> cluster.runs().size() == 1);
+    }
+
+    record Waking(@Qualifier("job") Runnable job, TransactionTemplate transactions) {
+        @Order(0)
+        @EventListener(LeadershipAcquired.class)
+        void wake() {
+            transactions.executeWithoutResult(status ->
+                    TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            job.run();
+                        }
+                    }));
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -58,10 +59,12 @@ class SelfCallsTest {
                 Guarded.class,
                 GuardedClass.class,
                 ChecksTheLease.class,
-                CalledMethodChecksTheLease.class
+                CalledMethodChecksTheLease.class,
+                ThroughGuard.class,
+                SwitchedOff.class
             })
     void aCallThatNoStandbyRunsIsAccepted(Class<?> bean) {
-        assertThat(problemsOf(runner.withBean(bean))).isEmpty();
+        assertThat(problemsOf(runner.withBean(bean).withBean(Guard.class))).isEmpty();
     }
 
     @Test
@@ -163,7 +166,7 @@ class SelfCallsTest {
                         switch (runs) {
                             case 1 -> new String[] {"run " + runs};
                             case 2 -> new int[2][runs];
-                            default -> new StringBuilder(300);
+                            default -> new ArrayList<String>(300);
                         });
             } catch (IllegalStateException e) {
                 runs = 0;
@@ -203,11 +206,11 @@ class SelfCallsTest {
 
         @Scheduled(cron = DAILY)
         void tick() {
-            self().work();
-            (self.getIfAvailable() != null ? self() : this).work();
+            proxy().work();
+            (self.getIfAvailable() != null ? proxy() : this).work();
         }
 
-        private FromProvider self() {
+        private FromProvider proxy() {
             return self.getObject();
         }
     }
@@ -249,6 +252,33 @@ class SelfCallsTest {
         @LeaderOnly
         public void work() {
             store(lease.requireEpoch());
+        }
+    }
+
+    static class Guard {
+        @LeaderOnly
+        void run(Runnable task) {
+            task.run();
+        }
+    }
+
+    static class ThroughGuard extends Work {
+        private final Guard guard;
+
+        ThroughGuard(Guard guard) {
+            this.guard = guard;
+        }
+
+        @Scheduled(cron = DAILY)
+        void tick() {
+            guard.run(this::work);
+        }
+    }
+
+    static class SwitchedOff extends Work {
+        @Scheduled(cron = "${cron:-}")
+        void tick() {
+            work();
         }
     }
 }
