@@ -434,10 +434,10 @@ class LeaderLifecycleTest {
     }
 
     @Test
-    void aListenerOfLeadershipAcquiredThatThrowsBreaksNothing() {
+    void aListenerOfLeadershipAcquiredThatThrowsDoesNotKeepTheLease() {
         ApplicationListener<?> broken = new BrokenListener();
         try (Replica replica = Replica.start(store, context -> context.addApplicationListener(broken), container)) {
-            await().until(container::isRunning);
+            await().until(() -> replica.listeners().startFailures() > 0);
             other.start();
             replica.lease().stepDown();
             await().until(other::isHeld);

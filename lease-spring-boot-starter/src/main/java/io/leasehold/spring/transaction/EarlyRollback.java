@@ -24,7 +24,7 @@ final class EarlyRollback {
     private static final String SPRING = "org.springframework.transaction.";
 
     private final Object transaction;
-    private final String name;
+    private String name;
     private boolean mayWatch = true;
     private Dialect.@Nullable RollbackWatch watch;
     private Dialect.Rollback found = Dialect.Rollback.NONE;
@@ -54,13 +54,16 @@ final class EarlyRollback {
                         .dropWhile(frame -> !frame.getClassName().startsWith(SPRING))
                         .dropWhile(frame -> frame.getClassName().startsWith(SPRING))
                         .findFirst()
-                        .map(StackWalker.StackFrame::getClassName)
+                        .map(frame -> frame.getClassName() + "." + frame.getMethodName())
                         .orElse(""));
     }
 
-    /** The transaction's name, or else the class that calls its manager. To be called while it begins or commits. */
+    /** The transaction's name, or else the method that calls its manager. To be called while it begins or commits. */
     String method() {
-        return name.isEmpty() ? caller() : name;
+        if (name.isEmpty()) {
+            name = caller();
+        }
+        return name;
     }
 
     /**

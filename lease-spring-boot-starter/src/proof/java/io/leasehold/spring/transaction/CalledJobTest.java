@@ -107,6 +107,7 @@ class CalledJobTest {
         @Scheduled(cron = "0 0 2 * * *")
         @Transactional
         public void run() {
+            jdbc.update("insert into log values (1)");
             relay.run();
             jdbc.update(
                     "insert into sent values (?)",
@@ -117,12 +118,14 @@ class CalledJobTest {
     CalledJobTest(Database database) throws SQLException {
         this.database = database;
         cluster.set("spring.datasource.url=" + database.create());
+        cluster.stopLeaseClocks();
         leader = cluster.lead("01 00:00", Relay.class, Report.class);
         transaction = leader.context().getBean(TransactionTemplate.class);
         relay = leader.context().getBean(Relay.class);
         jdbc = new JdbcTemplate(leader.context().getBean(DataSource.class));
         jdbc.execute("create table outbox (id int primary key)");
         jdbc.execute("create table sent (id int)");
+        jdbc.execute("create table log (id int)");
     }
 
     @ParameterizedTest
@@ -200,7 +203,7 @@ class CalledJobTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aJobThatHasUsedNoTableWaitsForTheJobThatItCalls(boolean nested) throws Exception {
+    void aJobWaitsForTheJobThatItCalls(boolean nested) throws Exception {
         jdbc.update("insert into outbox values (1)");
         Report report = leader.context().getBean(Report.class);
         FutureTask<Boolean> call = new FutureTask<>(nested ? () -> relay.onLeader(report::run) : report::run, true);

@@ -31,10 +31,11 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 class ParallelImportTest {
     private final CountDownLatch frozen = new CountDownLatch(2);
     private final CompletableFuture<Boolean> thawed = new CompletableFuture<>();
-    private final Runnable freeze = () -> {
+
+    private void freeze() {
         frozen.countDown();
         thawed.join();
-    };
+    }
 
     private final ApplicationContextRunner shop = Applications.withDatabase("create table imports (region text)")
             .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always")
@@ -65,12 +66,12 @@ class ParallelImportTest {
 
     @Test
     void aTaskThatFreezesInItsTransactionDoesNotCommit() {
-        assertThat(importsAfterFreeze(leader(() -> {}, freeze))).isEmpty();
+        assertThat(importsAfterFreeze(leader(() -> {}, this::freeze))).isEmpty();
     }
 
     @Test
     void aTaskThatFreezesBeforeItsCallDoesNotCommit() {
-        assertThat(importsAfterFreeze(leader(freeze, () -> {}))).isEmpty();
+        assertThat(importsAfterFreeze(leader(this::freeze, () -> {}))).isEmpty();
     }
 
     private List<String> importsAfterFreeze(ApplicationContextRunner instance) {

@@ -1,8 +1,6 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
-import io.leasehold.NotHolderException;
-import io.leasehold.internal.Causes;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipAcquired;
@@ -13,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -26,8 +25,11 @@ final class AcquiredListeners {
     private final ContainerGroup group;
     private final FailureStreak streak;
     private final LeaseRuntime runtime;
+    private final BooleanSupplier hasOtherLeases;
 
-    AcquiredListeners(LeadershipEvents events, ContainerGroup group, LeaseRuntime runtime) {
+    AcquiredListeners(
+            LeadershipEvents events, ContainerGroup group, LeaseRuntime runtime, BooleanSupplier hasOtherLeases) {
+        this.hasOtherLeases = hasOtherLeases;
         this.events = events;
         this.group = group;
         this.streak = group.preparationStreak();
@@ -41,8 +43,13 @@ final class AcquiredListeners {
         List<Failure> failures = new ArrayList<>();
         call(() ->
                 failures.addAll(events.publish(new LeadershipAcquired(lease.name(), lease.holder(), lease.epoch()))));
+        if (!failures.isEmpty() && hasOtherLeases.getAsBoolean()) {
+            // The listener may need another lease, and would then block this one forever.
+            failures.forEach(failure -> LOG.error("{}: {} failed", lease, NAME, failure.cause()));
+            return;
+        }
         Level level = Level.ERROR;
-        while (remainAny(failures, term)) {
+        while (!failures.isEmpty()) {
             for (Failure failure : failures) {
                 LOG.atLevel(level)
                         .setCause(failure.cause())
@@ -66,18 +73,6 @@ final class AcquiredListeners {
             LOG.info("{}: the listeners of LeadershipAcquired have succeeded, and the work begins", lease);
         }
         streak.reset();
-    }
-
-    /** Drops the failures of listeners that need another lease. Each lease's event reaches them, and they would block it. */
-    private static boolean remainAny(List<Failure> failures, Term term) {
-        for (Failure failure : List.copyOf(failures)) {
-            if (!term.isSurrendering()
-                    && Causes.of(failure.cause()).stream().anyMatch(NotHolderException.class::isInstance)) {
-                LOG.error("{}: {} needs another lease. Let it check the event's name", term, NAME, failure.cause());
-                failures.remove(failure);
-            }
-        }
-        return !failures.isEmpty();
     }
 
     private void call(Runnable listeners) {

@@ -27,6 +27,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.event.ApplicationContextEvent;
@@ -247,13 +248,17 @@ public final class ManagedLease {
         LeaseRuntime.runWith(context.getClassLoader(), () -> {
             preparation.run(term, () -> {
                 group.beginTerm(term);
-                new AcquiredListeners(events, group, runtime).prepare(term);
+                new AcquiredListeners(events, group, runtime, this::hasOtherLeases).prepare(term);
             });
             jobs.onTerm(term);
             startsContainers = !term.isSurrendering();
             logContainers(term, "starting");
             group.startAll(term, onListenerStop);
         });
+    }
+
+    private boolean hasOtherLeases() {
+        return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, LeaderLease.class, true, false).length > 1;
     }
 
     private void logContainers(Lease term, String action) {

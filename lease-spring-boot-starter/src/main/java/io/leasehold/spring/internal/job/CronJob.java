@@ -24,6 +24,7 @@ import org.springframework.scheduling.support.SimpleTriggerContext;
 
 /** A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
 final class CronJob extends ScheduledJob {
+    private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
     private static final String REMEDY = "To run it late, set catchUp in its @LeaderOnly";
 
     private final FirstTime firstTime;
@@ -167,7 +168,7 @@ final class CronJob extends ScheduledJob {
         return recorder.isStored()
                 && !control.isPaused()
                 && !MergedAnnotations.from(task.definition().method().method(), SearchStrategy.TYPE_HIERARCHY)
-                        .isPresent("net.javacrumbs.shedlock.spring.annotation.SchedulerLock");
+                        .isPresent(SCHEDULER_LOCK);
     }
 
     @Override

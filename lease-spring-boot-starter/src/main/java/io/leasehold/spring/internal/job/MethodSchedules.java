@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.support.CronExpression;
 import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
@@ -74,6 +75,7 @@ final class MethodSchedules {
     private ZoneId zoneOf(CronTrigger trigger, ZoneId ofScheduler) {
         Schedule actual = new Schedule.Cron(trigger, ofScheduler);
         return annotations.stream()
+                .filter(each -> hasExpression(each, trigger.getExpression()))
                 .map(each -> Objects.toString(values.resolveStringValue(each.zone()), ""))
                 .map(zone -> zone.isBlank()
                         ? ofScheduler
@@ -84,6 +86,12 @@ final class MethodSchedules {
                 })
                 .findFirst()
                 .orElse(ofScheduler);
+    }
+
+    private boolean hasExpression(Scheduled annotation, String parsed) {
+        String cron = Objects.toString(values.resolveStringValue(annotation.cron()), "");
+        return CronExpression.isValidExpression(cron)
+                && CronExpression.parse(cron).toString().equals(parsed);
     }
 
     private static boolean isInterval(Scheduled each) {

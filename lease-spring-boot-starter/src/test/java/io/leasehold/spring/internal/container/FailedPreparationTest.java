@@ -4,10 +4,10 @@ import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.TestClock;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.LeadershipLost;
@@ -17,14 +17,16 @@ import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.support.FakeContainer;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.SimpleApplicationEventMulticaster;
@@ -96,17 +98,24 @@ class FailedPreparationTest {
     }
 
     @Test
-    void aListenerThatNeedsAnotherLeaseDoesNotBlockThisOne() {
-        cache.fails = false;
-        try (Replica leader = start(context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
-            if (event instanceof LeadershipAcquired) {
-                throw new NotHolderException("This process does not hold the lease 'reports'");
-            }
-        })))) {
-            await().until(container::isRunning);
+    void withSeveralLeasesAListenerThatMayNeedAnotherOneBlocksNone() {
+        new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withPropertyValues(
+                        "lease.store=none",
+                        "lease.state.store=none",
+                        "lease.leases.orders.ttl=1h",
+                        "lease.leases.reports.ttl=1h")
+                .withBean(Cache.class, () -> cache)
+                .run(context -> {
+                    Collection<LeaderLifecycle> leases =
+                            context.getBeansOfType(LeaderLifecycle.class).values();
 
-            assertThat(leader.listeners().startFailure()).isNull();
-        }
+                    await().until(() ->
+                            leases.stream().allMatch(lease -> lease.listeners().stage() == Stage.STARTED));
+
+                    assertThat(cache.attempts).hasValue(2);
+                });
     }
 
     /** Such a multicaster doesn't say which listener has failed, and no listener may get the event twice in a term. */
