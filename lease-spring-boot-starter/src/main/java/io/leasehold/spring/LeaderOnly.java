@@ -39,7 +39,9 @@ import java.lang.annotation.Target;
  * leader continues their schedule.
  *
  * <p>A method whose calls can be skipped must return {@code void} or an {@link java.util.Optional}, which is empty for
- * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. The start fails for a method that Spring can't intercept, that Spring calls only at startup, or that an unannotated {@code @Scheduled} method of the same object calls.
+ * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. The start fails for a
+ * method that Spring can't intercept, that Spring calls only at startup, or that an unannotated {@code @Scheduled}
+ * method of the same object calls.
  *
  * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit}
  * has delayed a call. If other advice repeats or delays a call past the end of the term, the call throws
@@ -62,7 +64,8 @@ public @interface LeaderOnly {
      * new leader runs the job once if its last scheduled time has no completed run, and the new run would be no later
      * than this limit allows. A run is completed if its transaction has committed. Without a transaction, it is
      * completed if the method has returned. So a job that stops early has to throw. During a hand-over or a shutdown,
-     * any exception rolls its transaction back. An interval continues from the last completed run of any instance. A method with only an initial delay runs once for all instances.
+     * any exception rolls its transaction back. An interval continues from the last completed run of any instance. A
+     * method with only an initial delay runs once for all instances.
      *
      * <p>If a run fails because of the state store, its transaction can't begin, or its executor rejects it, the leader
      * retries the run within this time, with a back-off. It doesn't retry other failures. The limit applies when a run

@@ -7,7 +7,8 @@ package io.leasehold.spring;
  * <p>A slow event listener delays the containers. {@link LeaderOnly} calls on other threads wait for it too, and are
  * skipped after ten seconds. A cron or interval job isn't skipped, but runs after the event listener has returned. The
  * event listener may call {@code @LeaderOnly} methods itself. The transactions of a synchronous listener are fenced. If
- * such a listener throws, it is retried, and no work begins until it has returned. With several leases, its exception is only logged.
+ * such a listener throws, it is retried, and no work begins until it has returned. With several leases, its exception
+ * is only logged.
  *
  * <p>Always followed by one {@link LeadershipLost} with the same epoch before the next event of this type, unless the
  * process ends.

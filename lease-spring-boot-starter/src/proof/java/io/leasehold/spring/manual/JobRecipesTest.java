@@ -44,13 +44,13 @@ class JobRecipesTest {
                 Connection slow = DriverManager.getConnection(url);
                 Statement insert = slow.createStatement()) {
             slow.setAutoCommit(false);
-            insert.execute("insert into outbox (text) values ('0')");
+            insert.execute("insert into outbox (text) values ('-1')");
 
             killAndFreeze(run);
             slow.commit();
 
             run.await(() -> run.count("select count(*) from outbox") == 0);
-            assertThat(run.stored()).contains(0L).containsAll(run.sent()).doesNotHaveDuplicates();
+            assertThat(run.stored()).contains(-1L).containsAll(run.sent()).doesNotHaveDuplicates();
             run.assertOnlyLeadersHaveStored();
         }
     }

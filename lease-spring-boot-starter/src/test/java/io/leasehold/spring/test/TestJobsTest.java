@@ -89,7 +89,7 @@ class TestJobsTest {
             lease.reset();
             lease.grant();
             scheduler.runUntil(START.plus(DAY.multipliedBy(3)));
-            assertThat(ran).containsOnly("delay", "rate", "cron", "catchUp", "everywhere");
+            assertThat(ran).containsOnly("delay", "rate", "cron", "once", "catchUp", "everywhere");
         });
     }
 

@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Calls the listeners of {@link LeadershipAcquired}, and retries those that fail as failing work. One thread at a time uses it. */
 final class AcquiredListeners {
@@ -29,11 +28,12 @@ final class AcquiredListeners {
 
     AcquiredListeners(
             LeadershipEvents events, ContainerGroup group, LeaseRuntime runtime, BooleanSupplier hasOtherLeases) {
-        this.hasOtherLeases = hasOtherLeases;
+
         this.events = events;
         this.group = group;
         this.streak = group.preparationStreak();
         this.runtime = runtime;
+        this.hasOtherLeases = hasOtherLeases;
     }
 
     /** Returns when each synchronous listener has succeeded, or the term has begun to end. */
@@ -48,31 +48,26 @@ final class AcquiredListeners {
             failures.forEach(failure -> LOG.error("{}: {} failed", lease, NAME, failure.cause()));
             return;
         }
-        Level level = Level.ERROR;
+        failures.forEach(
+                failure -> LOG.error("{}: {} failed. No work begins until it succeeds", lease, NAME, failure.cause()));
         while (!failures.isEmpty()) {
-            for (Failure failure : failures) {
-                LOG.atLevel(level)
-                        .setCause(failure.cause())
-                        .log("{}: {} failed. No work begins until it succeeds", lease, NAME);
-            }
-            level = Level.DEBUG;
             if (!awaitNextAttempt(term, failures)) {
                 return;
             }
-            List<Failure> earlier = List.copyOf(failures);
-            failures.clear();
-            for (Failure failure : earlier) {
-                try {
-                    call(Objects.requireNonNull(failure.retry()));
-                } catch (Throwable e) {
-                    failures.add(new Failure(e, failure.retry()));
-                }
-            }
-        }
-        if (level == Level.DEBUG) {
-            LOG.info("{}: the listeners of LeadershipAcquired have succeeded, and the work begins", lease);
+            failures.removeIf(failure -> succeeds(failure, lease));
         }
         streak.reset();
+    }
+
+    private boolean succeeds(Failure earlier, Lease term) {
+        try {
+            call(Objects.requireNonNull(earlier.retry()));
+            LOG.info("{}: {} has succeeded after its failure", term, NAME);
+            return true;
+        } catch (Throwable e) {
+            LOG.debug("{}: {} has failed again", term, NAME, e);
+            return false;
+        }
     }
 
     private void call(Runnable listeners) {

@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
@@ -38,6 +39,9 @@ final class CronJob extends ScheduledJob {
     private final AtomicReference<Instant> due = new AtomicReference<>(Instant.MIN);
 
     private volatile @Nullable Lease dueIn;
+
+    /** The time that was postponed during the latest preparation, until that term's {@link #onTerm}. */
+    private final AtomicReference<@Nullable Instant> duringPreparation = new AtomicReference<>();
 
     CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         super(control, scheduler, clock);
@@ -77,6 +81,7 @@ final class CronJob extends ScheduledJob {
             called.add(time);
             run(time);
         } else if (!postponed.getAndSet(true)) {
+            duringPreparation.set(time);
             called.add(time);
             CompletableFuture<Void> unused = prepared.thenRun(() -> resume(time));
         }
@@ -128,8 +133,11 @@ final class CronJob extends ScheduledJob {
         if (term == null || isCancelled()) {
             return;
         }
-        Instant own =
-                Objects.requireNonNullElse(called.peek(), Objects.requireNonNullElse(timer.next(), Schedule.NEVER));
+        // If the preparation has failed, the postponed call may already have been skipped.
+        Instant own = Stream.of(duringPreparation.getAndSet(null), called.peek(), timer.next())
+                .flatMap(Stream::ofNullable)
+                .findFirst()
+                .orElse(Schedule.NEVER);
         Instant missed = firstTime.missedBefore(own, term);
         // Before the first epoch, the application was only starting.
         if (missed != null && term.epoch() > 1) {
@@ -152,7 +160,7 @@ final class CronJob extends ScheduledJob {
     /** The last time that has passed during an orderly hand-over. Null if there is none, or this instance's own call is due. */
     private @Nullable Instant leftByPredecessor(Lease term, JobRecord record, Instant own) {
         Instant now = clock.instant();
-        if (!handsOver() || term.isSurrendering() || !own.isAfter(now)) {
+        if (!handsOver() || !own.isAfter(now)) {
             return null;
         }
         Instant since = DueTimes.leftTo(term, recorder.name(), now);

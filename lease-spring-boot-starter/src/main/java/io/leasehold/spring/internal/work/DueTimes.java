@@ -1,6 +1,7 @@
 package io.leasehold.spring.internal.work;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
 import io.leasehold.internal.state.ReservedEntries;
 import io.leasehold.internal.state.TransactionalState;
 import java.time.DateTimeException;
@@ -47,18 +48,18 @@ public final class DueTimes {
 
     /** The first time that the previous epoch has left to this one. Null if there is none, or the hand-over took too long. */
     public static @Nullable Instant leftTo(Lease term, String job, Instant now) {
-        Map<String, String> fields = new HashMap<>();
-        for (String field :
-                state(term).acknowledged().getOrDefault(DUE + job, "").split(";", -1)) {
-            String[] parts = field.split("=", 2);
-            fields.put(parts[0], parts[parts.length - 1]);
-        }
         try {
+            Map<String, String> fields = new HashMap<>();
+            for (String field :
+                    state(term).acknowledged().getOrDefault(DUE + job, "").split(";", -1)) {
+                String[] parts = field.split("=", 2);
+                fields.put(parts[0], parts[parts.length - 1]);
+            }
             return Long.toString(term.epoch() - 1).equals(fields.get("epoch"))
                             && !now.isAfter(Instant.parse(fields.getOrDefault("until", "")))
                     ? Instant.parse(fields.getOrDefault("since", ""))
                     : null;
-        } catch (DateTimeException damaged) {
+        } catch (DateTimeException | NotHolderException damagedOrEnded) {
             return null;
         }
     }

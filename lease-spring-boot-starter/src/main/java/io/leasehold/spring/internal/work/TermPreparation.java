@@ -72,7 +72,7 @@ public final class TermPreparation {
         boolean prepared = !current.equals(pending);
         if (!prepared && !current.term.isSurrendering() && !current.warned.getAndSet(true)) {
             LOG.warn(
-                    "Lease {}: the listeners of LeadershipAcquired haven't succeeded after {} s, and @LeaderOnly calls on"
+                    "Lease {}: the listeners of LeadershipAcquired haven't returned after {} s, and @LeaderOnly calls on"
                             + " other threads are skipped until they do. Move long work to another thread, and don't wait for it",
                     current.term.name(),
                     timeout.toSeconds());

@@ -36,6 +36,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** A lifecycle bean in {@code lease.listeners} has no guard. The test thread plays its callback. */
@@ -60,6 +61,7 @@ class OwnClientTest {
         public void refresh() {}
     }
 
+    @EnableScheduling
     static class Job {
         @LeaderOnly
         @Scheduled(cron = "0 0 0 1 1 *")

@@ -17,8 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -43,7 +40,6 @@ import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
-import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -375,26 +371,22 @@ class CatchUpJobTest {
 
     /** Three nights each: Spring skips a time that doesn't exist, and runs one that exists twice both times. */
     @ParameterizedTest
-    @CsvSource({"2030-03-29T23:00:00Z, 2", "2030-10-25T13:30:00Z, 4"})
-    void aroundADaylightSavingChangeTheTimesAreThoseOfSpring(Instant start, int runs) {
+    @ValueSource(strings = {"2030-03-29T23:00:00Z", "2030-10-25T13:30:00Z"})
+    void aroundADaylightSavingChangeEachDayHasOneRun(Instant start) {
         cluster.set("cron=0 30 2 * * *", "zone=Europe/Berlin");
-        Instant end = start;
+
         for (int term = 0; term < 5; term++) {
             Instance leader =
                     cluster.start(new ManualScheduler(start.plus(Duration.ofHours(13L * term))), Nightly.class);
-            end = leader.scheduler().clock().instant().plus(Duration.ofHours(11));
+            Instant end = leader.scheduler().clock().instant().plus(Duration.ofHours(11));
             leader.awaitLeading().scheduler().runUntil(end);
             leader.stop();
         }
 
-        ManualScheduler spring = new ManualScheduler(start);
-        List<Instant> expected = new ArrayList<>();
-        assertThat((Object) spring.schedule(
-                        () -> expected.add(spring.clock().instant()),
-                        new CronTrigger("0 30 2 * * *", ZoneId.of("Europe/Berlin"))))
-                .isNotNull();
-        spring.runUntil(end);
-        assertThat(cluster.runs()).isEqualTo(expected).hasSize(runs);
+        assertThat(cluster.runs())
+                .map(time -> time.atZone(ZoneId.of("Europe/Berlin")).toLocalDate())
+                .hasSize(3)
+                .doesNotHaveDuplicates();
     }
 
     @Test

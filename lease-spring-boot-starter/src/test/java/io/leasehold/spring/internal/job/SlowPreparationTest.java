@@ -105,6 +105,17 @@ class SlowPreparationTest {
     }
 
     @Test
+    void theNextLeaderRunsWhatAPreparationThatNeverEndedHasPostponed() {
+        prepareSlowly(OverlapTest.Cron.class, leader -> leader.lease().rest(Duration.ofDays(1)))
+                .rest()
+                .stop();
+
+        cluster.lead("01 03:11", OverlapTest.Cron.class).runUntil("01 03:20");
+
+        assertThat(cluster.runs()).containsExactly(at("01 03:00"));
+    }
+
+    @Test
     void noRunFollowsIfTheLeaderHasSteppedDown() {
         prepareSlowly(OverlapTest.Cron.class, leader -> leader.lease().rest(Duration.ofDays(1)))
                 .rest()

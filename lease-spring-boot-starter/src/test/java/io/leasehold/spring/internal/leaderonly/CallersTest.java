@@ -305,7 +305,7 @@ class CallersTest {
         }
 
         @LeaderOnly
-        @Scheduled(cron = "0 0 0 1 1 *")
+        @Scheduled(cron = "-")
         public void job() {}
 
         @LeaderOnly
