@@ -58,7 +58,8 @@ class JobRecipesTest {
     @Test
     void theCommitWakesTheRelay() {
         List<String> sent = new CopyOnWriteArrayList<>();
-        Applications.withDatabase(Manual.page("job-recipes.md").code("sql", "outbox"))
+        Applications.with("autoconfigure.aop", "jdbc", "transaction")
+                .withPropertyValues("spring.datasource.url=" + url)
                 .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always")
                 .withBean(Mailer.class, () -> sent::add)
                 .withUserConfiguration(Outbox.class, OutboxRelay.class)
