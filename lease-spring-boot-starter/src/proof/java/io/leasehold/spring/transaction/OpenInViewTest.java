@@ -40,7 +40,7 @@ class OpenInViewTest {
     }
 
     @Test
-    void aRequestDoesNotWaitForARunningJob() throws Exception {
+    void aRequestDoesNotWaitForARunningJobAndItsRunIsDeferred() throws Exception {
         try (JobCluster cluster = new JobCluster()) {
             JobCluster.Instance leader = cluster.lead("01 01:30", Job.class);
             LocalContainerEntityManagerFactoryBean jpa = new LocalContainerEntityManagerFactoryBean();
@@ -59,7 +59,7 @@ class OpenInViewTest {
 
             assertThat(leader.scheduler().failures()).isEmpty();
             assertThat(request.get()).isTrue();
-            assertThat(cluster.attempts()).hasSize(1);
+            await().untilAsserted(() -> assertThat(cluster.attempts()).hasSize(2));
             jpa.destroy();
         }
     }
