@@ -89,7 +89,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.6</version>
         <configuration>
-          <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</argLine>
+          <!-- The root pom explains these options, at test.jvm. -->
+          <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dsun.nio.ch.internalThreadPoolSize=2</argLine>
           <includes>
             <include>**/*Check.java</include>
             <include>**/*Test.java</include>
