@@ -58,7 +58,7 @@ class JobRecipesTest {
     @Test
     void theCommitWakesTheRelay() {
         List<String> sent = new CopyOnWriteArrayList<>();
-        Applications.with("autoconfigure.aop", "jdbc", "transaction")
+        Applications.withTransactions()
                 .withPropertyValues("spring.datasource.url=" + url)
                 .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always")
                 .withBean(Mailer.class, () -> sent::add)

@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster;
 import jakarta.persistence.EntityManagerFactory;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
@@ -50,16 +52,18 @@ class OpenInViewTest {
             jpa.afterPropertiesSet();
             FutureTask<Boolean> request = new FutureTask<>(() -> serve(
                     Objects.requireNonNull(jpa.getObject()), leader.context().getBean(Job.class)));
+            List<Integer> begunAtEndOfRun = new CopyOnWriteArrayList<>();
             cluster.inEachRun(() -> {
                 new Thread(request).start();
                 await().until(request::isDone);
+                begunAtEndOfRun.add(cluster.attempts().size());
             });
 
             leader.runUntil("01 02:00");
 
             assertThat(leader.scheduler().failures()).isEmpty();
             assertThat(request.get()).isTrue();
-            await().untilAsserted(() -> assertThat(cluster.attempts()).hasSize(2));
+            await().untilAsserted(() -> assertThat(begunAtEndOfRun).containsExactly(1, 2));
             jpa.destroy();
         }
     }

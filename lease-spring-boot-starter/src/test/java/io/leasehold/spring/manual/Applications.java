@@ -34,13 +34,17 @@ final class Applications {
                 .withPropertyValues("spring.application.name=shop", "lease.ttl=1h");
     }
 
+    static ApplicationContextRunner withTransactions(String... modules) {
+        return with(Stream.concat(Stream.of("autoconfigure.aop", "jdbc", "transaction"), Stream.of(modules))
+                .toArray(String[]::new));
+    }
+
     /** With transactions on a new H2 database that has the given table. The database outlives the application. */
     static ApplicationContextRunner withDatabase(String table, String... modules) {
         String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";MODE=PostgreSQL;DB_CLOSE_DELAY=-1";
         JdbcClient.create(new DriverManagerDataSource(url, "sa", "")).sql(table).update();
-        String[] all = Stream.concat(Stream.of("autoconfigure.aop", "jdbc", "transaction"), Stream.of(modules))
-                .toArray(String[]::new);
-        return with(all).withPropertyValues("spring.datasource.url=" + url, "spring.datasource.username=sa");
+        return withTransactions(modules)
+                .withPropertyValues("spring.datasource.url=" + url, "spring.datasource.username=sa");
     }
 
     /** Adds the contents of an {@code application.yml}, which override all earlier properties. */
