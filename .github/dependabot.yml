@@ -16,10 +16,6 @@ updates:
       - dependency-name: "io.leasehold:*"
       # Google's Pub/Sub emulator needs exactly this version.
       - dependency-name: io.grpc:grpc-api
-      # Later versions of these two don't run on Java 17.
-      - dependency-name: com.google.errorprone:error_prone_core
-      - dependency-name: org.jooq:jooq
-        update-types: ["version-update:semver-major", "version-update:semver-minor"]
   - package-ecosystem: github-actions
     directory: /
     schedule:

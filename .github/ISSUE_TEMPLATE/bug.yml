@@ -34,7 +34,7 @@ body:
     id: spring-boot
     attributes:
       label: Spring Boot and Java versions
-      placeholder: Spring Boot 4.2.0 (or none), Java 17
+      placeholder: Spring Boot 4.2.1 (or none), Java 25
     validations:
       required: true
   - type: textarea

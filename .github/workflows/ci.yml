@@ -8,6 +8,9 @@ on:
     - cron: "17 2 * * *"
   workflow_dispatch:
 
+env:
+  MAVEN: 3.10.3
+
 permissions:
   contents: read
 
@@ -31,19 +34,24 @@ jobs:
       # The last release is built from the history, which the checkout fetches only if git is installed. gcloud needs Python.
       - run: |
           apt-get update -qq
-          apt-get install -y -qq --no-install-recommends ca-certificates git python3
+          apt-get install -y -qq --no-install-recommends ca-certificates curl git python3
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       # In a container job, the cache is below $HOME, which isn't the home directory that Java finds.
       - run: echo "MAVEN_REPOSITORY=$HOME/.m2/repository" >>"$GITHUB_ENV"
-      # Debian 12 has no Java 25, no micromamba and no Pub/Sub emulator; .ci/run installs everything else.
+      # Debian 12 has no Java 25, no Maven 3.10, no micromamba and no Pub/Sub emulator; .ci/run installs everything else.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
           cache: maven
+      - name: Install Maven
+        shell: bash
+        run: |
+          curl -fsS "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$MAVEN/apache-maven-$MAVEN-bin.tar.gz" | (cd "$RUNNER_TEMP" && tar -xz)
+          echo "$RUNNER_TEMP/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -76,8 +84,13 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - name: Install Maven
+        shell: bash
+        run: |
+          curl -fsS "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$MAVEN/apache-maven-$MAVEN-bin.tar.gz" | (cd "$RUNNER_TEMP" && tar -xz)
+          echo "$RUNNER_TEMP/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
       - run: mvn -B -ntp verify
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}

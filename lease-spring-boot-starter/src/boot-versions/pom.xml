@@ -6,7 +6,7 @@
   <artifactId>shop</artifactId>
   <version>1.0-SNAPSHOT</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -79,15 +79,15 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.15.0</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- The root pom explains these options, at test.jvm. -->
           <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dsun.nio.ch.internalThreadPoolSize=2</argLine>
@@ -164,7 +164,7 @@
         <dependency>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>s3</artifactId>
-          <version>2.59.7</version>
+          <version>2.61.10</version>
         </dependency>
         <dependency>
           <groupId>io.fabric8</groupId>
@@ -174,7 +174,7 @@
         <dependency>
           <groupId>com.tngtech.archunit</groupId>
           <artifactId>archunit</artifactId>
-          <version>1.5.0</version>
+          <version>1.5.1</version>
         </dependency>
       </dependencies>
     </profile>
@@ -239,7 +239,7 @@
         <dependency>
           <groupId>com.icegreen</groupId>
           <artifactId>greenmail</artifactId>
-          <version>2.1.13</version>
+          <version>2.1.19</version>
           <exclusions>
             <exclusion>
               <groupId>junit</groupId>

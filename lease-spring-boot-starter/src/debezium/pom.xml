@@ -12,9 +12,9 @@
   <name>Leasehold Debezium Recipe</name>
   <description>Tests the manual's stream for Debezium's engine</description>
   <properties>
-    <debezium.version>3.7.1.Final</debezium.version>
+    <debezium.version>3.8.0.Final</debezium.version>
     <!-- The version of Debezium's Kafka Connect. Spring Boot manages another one. -->
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <!-- The libraries of Kafka Connect ask for several versions, and have duplicate classes. -->

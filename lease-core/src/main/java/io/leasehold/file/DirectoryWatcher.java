@@ -142,6 +142,7 @@ final class DirectoryWatcher {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static boolean concerns(WatchEvent<?> event, Subscriber subscriber) {
         return event.kind() == StandardWatchEventKinds.OVERFLOW
                 || (event.context() instanceof Path name && subscriber.names.test(name.toString()));

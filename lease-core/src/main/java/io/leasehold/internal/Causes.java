@@ -23,7 +23,7 @@ public final class Causes {
     /** The innermost cause, or the exception itself if it has none. */
     public static Throwable root(Throwable failure) {
         List<Throwable> chain = of(failure);
-        return chain.get(chain.size() - 1);
+        return chain.getLast();
     }
 
     /** The class name of the root cause. For logs, because an exception's message may quote an event or a message. */

@@ -182,7 +182,7 @@ final class LeaseObjects {
 
     private static int seconds(Duration ttl) {
         long seconds = ttl.plusNanos(999_999_999).toSeconds();
-        return (int) Math.min(Math.max(1, seconds), Integer.MAX_VALUE);
+        return Math.clamp(seconds, 1, Integer.MAX_VALUE);
     }
 
     /** Returns the time of the write on the holder's clock, truncated to the precision of a Lease. */

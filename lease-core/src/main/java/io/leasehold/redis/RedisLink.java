@@ -125,6 +125,7 @@ final class RedisLink<C extends StatefulConnection<?, ?>> {
     }
 
     /** Closes the connection, even if it is still opening. */
+    @SuppressWarnings("ReferenceEquality")
     private synchronized void drop(CompletableFuture<C> connection) {
         if (current == connection) {
             current = null;

@@ -105,6 +105,7 @@ class BoundedCallTest {
         assertThat(seen).containsExactly("null with the class loader");
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static String look(ThreadLocal<String> tenant, ClassLoader loader, CountDownLatch begun) {
         try {
             return BoundedCall.run(

@@ -174,6 +174,7 @@ class TransactionOrdersTest {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static void play(List<Step> order, Ending ending) throws SQLException {
         String name = TestDatabase.newName();
         StateStore states = new JdbcStores(POOL, TestDatabase.PATIENT).state(name);

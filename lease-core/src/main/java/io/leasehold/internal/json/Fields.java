@@ -105,14 +105,11 @@ final class Fields {
         generator.writeStartObject();
         for (Map.Entry<String, Object> field : values.entrySet()) {
             generator.writeName(field.getKey());
-            if (field.getValue() instanceof Fields object) {
-                object.write(generator);
-            } else if (field.getValue() instanceof Long number) {
-                generator.writeNumber(number);
-            } else if (field.getValue() instanceof Boolean flag) {
-                generator.writeBoolean(flag);
-            } else {
-                generator.writeString((String) field.getValue());
+            switch (field.getValue()) {
+                case Fields object -> object.write(generator);
+                case Long number -> generator.writeNumber(number);
+                case Boolean flag -> generator.writeBoolean(flag);
+                case null, default -> generator.writeString((String) field.getValue());
             }
         }
         generator.writeEndObject();

@@ -286,7 +286,7 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public void bindIdleLimit(PreparedStatement statement, int parameter, Duration limit) throws SQLException {
-        statement.setString(parameter, Long.toString(Math.min(Integer.MAX_VALUE, Math.max(1, limit.toMillis()))));
+        statement.setString(parameter, Long.toString(Math.clamp(limit.toMillis(), 1, Integer.MAX_VALUE)));
     }
 
     @Override

@@ -178,8 +178,8 @@ final class GroupReader {
                         follower.name(),
                         ids.size(),
                         entries,
-                        ids.get(0),
-                        ids.get(ids.size() - 1),
+                        ids.getFirst(),
+                        ids.getLast(),
                         retries ? "retrying" : "recover them as after a crash",
                         e);
             }

@@ -117,7 +117,7 @@ final class ReturnedEntries {
     }
 
     private static Range<String> rangeOf(List<RecordId> ids) {
-        return Range.closed(ids.get(0).getValue(), ids.get(ids.size() - 1).getValue());
+        return Range.closed(ids.getFirst().getValue(), ids.getLast().getValue());
     }
 
     /** Doesn't count as a delivery. */

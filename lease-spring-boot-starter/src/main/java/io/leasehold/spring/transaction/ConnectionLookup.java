@@ -79,6 +79,7 @@ final class ConnectionLookup {
     }
 
     /** The connections of outer transactions may be bound, too. */
+    @SuppressWarnings("ReferenceEquality")
     private static @Nullable DataSource dataSourceOf(Object transaction) {
         if (transaction instanceof JdbcTransactionObjectSupport jdbc && jdbc.hasConnectionHolder()) {
             for (Map.Entry<Object, Object> bound :

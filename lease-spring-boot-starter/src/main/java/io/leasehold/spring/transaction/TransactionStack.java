@@ -59,6 +59,7 @@ final class TransactionStack {
     }
 
     /** Null unless the status has begun the innermost transaction. */
+    @SuppressWarnings("ReferenceEquality")
     static @Nullable CurrentTransaction of(DefaultTransactionStatus status) {
         Frame innermost = INNERMOST.get();
         return innermost != null

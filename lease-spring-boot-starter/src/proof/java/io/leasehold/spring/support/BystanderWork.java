@@ -30,12 +30,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Runs the {@link Bystanders} in the applications of one test, on virtual threads if the JVM has them. The brokers' clients run
+ * Runs the {@link Bystanders} in the applications of one test, on virtual threads if a property asks. The brokers' clients run
  * in real time, so the limits do too. They are counted in the ticks of a thread, so that a pause of the process doesn't count.
  */
 @NullMarked
 final class BystanderWork implements Bystanders.Limits, AutoCloseable {
-    private static final boolean VIRTUAL = Runtime.version().feature() >= 21;
+    private static final boolean VIRTUAL = Boolean.getBoolean("leasehold.virtual-threads");
     private static final long TICK_MS = 20;
 
     private final AtomicLong nowMs = new AtomicLong();

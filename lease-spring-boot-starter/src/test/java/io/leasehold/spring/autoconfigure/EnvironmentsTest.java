@@ -36,14 +36,12 @@ class EnvironmentsTest {
     @TempDir
     Path directory;
 
-    /** Has no tag, so that the gate runs it on Java 25. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void threadsMayBeVirtual(boolean virtual) {
         Work work = leadWorkAndRelease("spring.threads.virtual.enabled=" + virtual);
 
-        assertThat(work.thread())
-                .startsWith(virtual && Runtime.version().feature() >= 21 ? "VirtualThread[" : "Thread[");
+        assertThat(work.thread()).startsWith(virtual ? "VirtualThread[" : "Thread[");
     }
 
     @Test

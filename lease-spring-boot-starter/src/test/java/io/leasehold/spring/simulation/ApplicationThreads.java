@@ -5,9 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.task.VirtualThreadTaskExecutor;
 
-/** The threads of one instance's jobs, asynchronous calls and requests. They are virtual if the JDK has virtual threads. */
+/** The threads of one instance's jobs, asynchronous calls and requests. They are virtual if a property asks. */
 final class ApplicationThreads implements ThreadFactory {
 
     /** Virtual threads can't join a thread group. */
@@ -17,8 +16,8 @@ final class ApplicationThreads implements ThreadFactory {
     private final ThreadGroup group;
 
     ApplicationThreads(ThreadFactory platform, ThreadGroup group) {
-        this.factory = Runtime.version().feature() >= 21
-                ? new VirtualThreadTaskExecutor("sim-").getVirtualThreadFactory()
+        this.factory = Boolean.getBoolean("leasehold.virtual-threads")
+                ? Thread.ofVirtual().name("sim-", 0).factory()
                 : platform;
         this.group = group;
     }

@@ -102,6 +102,7 @@ final class Link {
         losesAnswer = Thread.currentThread();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Object proxy(Class<?> type, Object target, @Nullable Session session) {
         return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {type}, new Calls(target, session));
     }
@@ -116,6 +117,7 @@ final class Link {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality")
         public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] arguments)
                 throws Throwable {
             String name = method.getName();

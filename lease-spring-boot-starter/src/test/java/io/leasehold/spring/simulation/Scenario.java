@@ -51,7 +51,7 @@ record Scenario(long seed, Platform platform, List<Choice> choices) {
         while (!uncovered.isEmpty()) {
             var best = Collections.max(
                     uncovered.entrySet(),
-                    Comparator.comparing(entry -> entry.getValue().size()));
+                    Comparator.comparingInt(entry -> entry.getValue().size()));
             Set<String> covered = Set.copyOf(best.getValue());
             chosen.add(best.getKey());
             uncovered.values().forEach(pairs -> pairs.removeIf(covered::contains));

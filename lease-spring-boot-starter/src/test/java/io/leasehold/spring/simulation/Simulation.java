@@ -118,7 +118,7 @@ final class Simulation {
     private void strike(Choice event, Work target) {
         int from = history.now;
         Instance leader = live().stream()
-                .max(Comparator.comparing(each -> each.epochFor(target)))
+                .max(Comparator.comparingLong(each -> each.epochFor(target)))
                 .orElseThrow();
         boolean everywhere = random.nextBoolean();
         history.note("== " + event + ", aimed at " + target + " on " + leader + (everywhere ? ", or everywhere" : ""));
@@ -171,7 +171,7 @@ final class Simulation {
     /** Hits the leader of a feed, if there is one. */
     private int cutOffFromSource() {
         Work feed = works.stream().filter(Work::hasSource).findFirst().orElse(works.get(0));
-        Instance leader = Collections.max(live(), Comparator.comparing(each -> each.epochFor(feed)));
+        Instance leader = Collections.max(live(), Comparator.comparingLong(each -> each.epochFor(feed)));
         leader.sourceLost = true;
         return undoAfter(Checker.MAX_WITHOUT_SOURCE + 10, () -> leader.sourceLost = false);
     }

@@ -139,7 +139,7 @@ final class Threads implements AutoCloseable {
 
     private long cpuTimeNs() {
         return own.stream()
-                .mapToLong(thread -> MANAGEMENT.getThreadCpuTime(thread.getId()))
+                .mapToLong(thread -> MANAGEMENT.getThreadCpuTime(thread.threadId()))
                 .sum();
     }
 

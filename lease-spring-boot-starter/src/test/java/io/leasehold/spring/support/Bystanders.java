@@ -98,6 +98,7 @@ public final class Bystanders {
         return longRuns.stream().anyMatch(run -> run.begun <= time && time <= run.ended);
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     public synchronized List<String> violations(Limits limits) {
         List<String> found = new ArrayList<>();
         if (cronRuns.isEmpty() || longRuns.isEmpty() || requests.isEmpty()) {

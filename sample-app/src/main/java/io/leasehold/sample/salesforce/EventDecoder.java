@@ -102,22 +102,24 @@ final class EventDecoder {
 
     /** Avro's own JSON encoder would wrap each optional value in an object that names its type. */
     private static @Nullable Object plain(@Nullable Object value) {
-        if (value instanceof GenericRecord record) {
-            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-            record.getSchema().getFields().forEach(field -> fields.put(field.name(), plain(record.get(field.pos()))));
-            return fields;
-        } else if (value instanceof Map<?, ?> map) {
-            Map<String, @Nullable Object> entries = new LinkedHashMap<>();
-            map.forEach((key, entry) -> entries.put(key.toString(), plain(entry)));
-            return entries;
-        } else if (value instanceof Collection<?> array) {
-            return array.stream().map(EventDecoder::plain).toList();
-        } else if (value instanceof GenericFixed fixed) {
-            return fixed.bytes();
-        } else if (value instanceof CharSequence || value instanceof GenericEnumSymbol) {
-            return value.toString();
-        }
-        // Jackson writes bytes as Base64, and NaN and the infinities as strings.
-        return value;
+        return switch (value) {
+            case GenericRecord record -> {
+                Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+                record.getSchema()
+                        .getFields()
+                        .forEach(field -> fields.put(field.name(), plain(record.get(field.pos()))));
+                yield fields;
+            }
+            case Map<?, ?> map -> {
+                Map<String, @Nullable Object> entries = new LinkedHashMap<>();
+                map.forEach((key, entry) -> entries.put(key.toString(), plain(entry)));
+                yield entries;
+            }
+            case Collection<?> array -> array.stream().map(EventDecoder::plain).toList();
+            case GenericFixed fixed -> fixed.bytes();
+            case CharSequence _, GenericEnumSymbol<?> _ -> value.toString();
+            // Jackson writes bytes as Base64, and NaN and the infinities as strings.
+            case null, default -> value;
+        };
     }
 }

@@ -193,7 +193,7 @@ final class PubSubApi {
         /** Protocol Buffers omit a field that is empty. */
         private static ByteString bytes(UnknownFieldSet message, int field) {
             List<ByteString> values = message.getField(field).getLengthDelimitedList();
-            return values.isEmpty() ? ByteString.EMPTY : values.get(values.size() - 1);
+            return values.isEmpty() ? ByteString.EMPTY : values.getLast();
         }
     }
 }

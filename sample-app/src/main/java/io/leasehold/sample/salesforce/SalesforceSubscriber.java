@@ -154,7 +154,7 @@ class SalesforceSubscriber implements LeaderStream {
         List<@Nullable String> json =
                 withJson ? decoder.decode(channel, events) : Collections.nCopies(events.size(), null);
         try {
-            reading.handle(base64(events.get(events.size() - 1).replayId()), () -> {
+            reading.handle(base64(events.getLast().replayId()), () -> {
                 for (int i = 0; i < events.size(); i++) {
                     table.insert(events.get(i), json.get(i));
                 }

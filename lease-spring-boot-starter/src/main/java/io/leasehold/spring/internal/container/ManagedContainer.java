@@ -45,6 +45,7 @@ final class ManagedContainer {
         return container.name();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isSameAs(ContainerAdapter other) {
         return container.lifecycle() == other.lifecycle();
     }

@@ -78,6 +78,7 @@ final class DeferredRuns {
             this.limit = limit;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         boolean isSameAs(Job other) {
             return proxy == other.proxy && method.equals(other.method);
         }

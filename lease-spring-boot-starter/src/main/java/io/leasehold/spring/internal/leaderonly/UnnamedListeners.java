@@ -52,7 +52,7 @@ final class UnnamedListeners {
     private static final Comparator<Found> ORDER = Comparator.comparing(
                     (Found found) -> found.declaration().element().toString())
             .thenComparing(found -> found.id().substring(0, found.id().lastIndexOf('#')))
-            .thenComparing(found -> found.id().length())
+            .thenComparingInt(found -> found.id().length())
             .thenComparing(Found::id);
 
     private final Set<Demand> demands = ConcurrentHashMap.newKeySet();

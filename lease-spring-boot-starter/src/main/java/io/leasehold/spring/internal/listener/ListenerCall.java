@@ -118,6 +118,7 @@ public record ListenerCall(Object bean, Method method, boolean isAwaited) {
     }
 
     /** Whether the container calls this object, or a proxy of the same target. */
+    @SuppressWarnings("ReferenceEquality")
     public boolean isOn(@Nullable Object other) {
         return other != null && targetOf(other) == targetOf(bean);
     }

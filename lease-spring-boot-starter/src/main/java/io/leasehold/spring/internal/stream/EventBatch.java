@@ -33,7 +33,7 @@ record EventBatch<E>(
 
     /** @param events at least one */
     void handle(List<E> events) {
-        E last = events.get(events.size() - 1);
+        E last = events.getLast();
         String next = Objects.requireNonNull(position.apply(last), "The event has no position");
         Exception failure = attempt(next, () -> events.forEach(work));
         if (failure == null) {

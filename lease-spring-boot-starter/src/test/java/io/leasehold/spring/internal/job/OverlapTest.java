@@ -250,7 +250,7 @@ class OverlapTest {
         assertThat(checkpoints).containsExactly(0, 1, 2);
     }
 
-    /** Spring Boot uses this scheduler for virtual threads. The test has no tag, so that the gate runs it on Java 25. */
+    /** Spring Boot uses this scheduler for virtual threads. */
     @ParameterizedTest
     @ValueSource(classes = {Cron.class, Rate.class})
     void aSchedulerWithAThreadForEachCallBeginsNoSecondRun(Class<?> type) {
@@ -259,9 +259,7 @@ class OverlapTest {
         AnnotationConfigApplicationContext context = cluster.prepare(type);
         context.registerBean("taskScheduler", SimpleAsyncTaskScheduler.class, () -> {
             SimpleAsyncTaskScheduler scheduler = new SimpleAsyncTaskScheduler();
-            if (Runtime.version().feature() >= 21) {
-                scheduler.setVirtualThreads(true);
-            }
+            scheduler.setVirtualThreads(true);
             return scheduler;
         });
         context.refresh();

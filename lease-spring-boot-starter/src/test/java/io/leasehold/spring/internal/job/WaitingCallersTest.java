@@ -140,7 +140,7 @@ class WaitingCallersTest {
 
     private static Future<Boolean> start(Runnable call) {
         SimpleAsyncTaskExecutor threads = new SimpleAsyncTaskExecutor();
-        threads.setVirtualThreads(Runtime.version().feature() >= 21);
+        threads.setVirtualThreads(true);
         return threads.submit(Executors.callable(call, true));
     }
 
