@@ -1,5 +1,6 @@
 package io.leasehold;
 
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.HolderIds;
 import io.leasehold.internal.crash.CrashDetectors;
 import io.leasehold.internal.election.Candidate;
@@ -9,6 +10,7 @@ import io.leasehold.internal.election.LeaseMemory;
 import io.leasehold.internal.election.ListenerNotifier;
 import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.election.StoreValidator;
+import io.leasehold.internal.election.UncontestedStore;
 import io.leasehold.internal.state.CheckpointEdit;
 import io.leasehold.internal.state.FencedState;
 import io.leasehold.internal.telemetry.LeaseCounters;
@@ -184,6 +186,12 @@ public final class LeaderLease implements AutoCloseable {
         if (stateStore != null) {
             stateStore.check();
             Map<String, String> unused = stateStore.snapshot();
+        }
+        if (!(leaseStore instanceof UncontestedStore)) {
+            Hazard.requireSafe(leaseStore);
+            if (stateStore != null) {
+                Hazard.requireSafe(stateStore);
+            }
         }
         LeaseMemory fresh = memory.fresh(settings.ttl());
         new StoreValidator(new Candidate(settings, firstHolder, leaseStore, stateStore, scheduler.clock(), fresh))

@@ -15,15 +15,8 @@ import org.junit.jupiter.api.Test;
 @Tag("search")
 @Tag("full")
 class SettingsFuzzTest {
-    private static final List<String> SETTINGS = List.of(
-            "name",
-            "holder-id",
-            "ttl",
-            "renew-interval",
-            "drain-timeout",
-            "step-down-timeout",
-            "retry-delay",
-            "max-clock-skew");
+    private static final List<String> SETTINGS =
+            List.of("name", "holder-id", "ttl", "renew-interval", "drain-timeout", "step-down-timeout", "retry-delay");
     private static final List<Duration> EDGES = List.of(
             Duration.ZERO,
             Duration.ofNanos(1),
@@ -66,7 +59,6 @@ class SettingsFuzzTest {
                         .renewInterval(duration(random))
                         .drainTimeout(duration(random))
                         .retryDelay(duration(random))
-                        .maxClockSkew(duration(random))
                         .stepDownTimeout(duration(random))
                         .build();
                 requireUsable(settings);

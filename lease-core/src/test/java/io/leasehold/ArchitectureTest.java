@@ -112,6 +112,7 @@ class ArchitectureTest {
                         "MongoCalls", // The driver's timeout doesn't cover a blocked socket write.
                         "RedisConnector", // Asks the next sentinel while one is silent.
                         "ApiObject", // A Kubernetes request can block beyond its timeout.
+                        "ConditionProbe", // Races several writes.
                         "TimeLimit", // The SDK's timeout doesn't cover the look-up of credentials.
                         "TokenRefresh", // A credential plug-in can take longer than a request may.
                         "PodProcess"); // Checks in the background that its pod is visible.

@@ -21,8 +21,7 @@ class LeaseSettingsTest {
         TTL("ttl"),
         RENEW_INTERVAL("renew-interval"),
         DRAIN_TIMEOUT("drain-timeout"),
-        RETRY_DELAY("retry-delay"),
-        MAX_CLOCK_SKEW("max-clock-skew");
+        RETRY_DELAY("retry-delay");
 
         private final String text;
 
@@ -37,12 +36,11 @@ class LeaseSettingsTest {
                 case RENEW_INTERVAL -> builder.renewInterval(value).build();
                 case DRAIN_TIMEOUT -> builder.drainTimeout(value).build();
                 case RETRY_DELAY -> builder.retryDelay(value).build();
-                case MAX_CLOCK_SKEW -> builder.maxClockSkew(value).build();
             };
         }
 
         boolean mayBeZero() {
-            return this == DRAIN_TIMEOUT || this == MAX_CLOCK_SKEW;
+            return this == DRAIN_TIMEOUT;
         }
     }
 
@@ -61,7 +59,6 @@ class LeaseSettingsTest {
         assertThat(settings.drainTimeout()).isEqualTo(Duration.ofSeconds(10));
         assertThat(settings.stepDownTimeout()).isEqualTo(Duration.ofMinutes(5));
         assertThat(settings.retryDelay()).isEqualTo(Duration.ofMillis(500));
-        assertThat(settings.maxClockSkew()).isEqualTo(Duration.ofSeconds(60));
         assertThat(settings.margin()).isEqualTo(Duration.ofMillis(600));
     }
 
@@ -97,7 +94,6 @@ class LeaseSettingsTest {
                 .drainTimeout(null)
                 .stepDownTimeout(null)
                 .retryDelay(null)
-                .maxClockSkew(null)
                 .build();
         assertThat(settings).isEqualTo(LeaseSettings.builder("orders").build());
     }
@@ -144,7 +140,7 @@ class LeaseSettingsTest {
                 setting == Setting.RENEW_INTERVAL ? value : fine,
                 setting == Setting.DRAIN_TIMEOUT ? value : fine,
                 setting == Setting.RETRY_DELAY ? value : fine,
-                setting == Setting.MAX_CLOCK_SKEW ? value : fine));
+                Duration.ofMinutes(5)));
         assertThat(refusal)
                 .isInstanceOfSatisfying(
                         LeaseConfigurationException.class,
@@ -171,16 +167,13 @@ class LeaseSettingsTest {
     }
 
     @Test
-    void zeroMeansNoDrainAndNoSkew() {
+    void zeroMeansNoDrain() {
         assertThat(Setting.DRAIN_TIMEOUT.build(Duration.ZERO).drainTimeout()).isZero();
-        assertThat(Setting.MAX_CLOCK_SKEW.build(Duration.ZERO).maxClockSkew()).isZero();
     }
 
     @Test
     void aYearIsTheLongestDuration() {
         assertThat(withTtl(Duration.ofDays(365)).ttl()).isEqualTo(Duration.ofDays(365));
-        assertThat(Setting.MAX_CLOCK_SKEW.build(Duration.ofDays(365)).maxClockSkew())
-                .isEqualTo(Duration.ofDays(365));
     }
 
     @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.leasehold.file;
 
 import io.leasehold.internal.ChangeAdvice;
+import io.leasehold.internal.Mount;
 import io.leasehold.store.LeaseConfigurationException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class CheckCommand {
     private static final FileOperations FILES = FileOperations.ofThisHost(FileStores.Options.DEFAULTS);
     private static final byte[] CONTENTS = {1};
-    private static final long LARGEST_SKEW_MS = 5_000;
     private static final Pattern KIND = Pattern.compile("\"kind\"\\s*:\\s*\"(lease|state)\"");
 
     /** One step of the check. It returns a warning or null, and throws if the step fails. */
@@ -126,7 +126,6 @@ final class CheckCommand {
             return null;
         });
         attempt("another process", () -> tryChildProcess(first));
-        attempt("clock", this::compareClocks);
     }
 
     /** Checks only that the directory marker names a kind, because the command has no JSON parser and no lease name. */
@@ -151,12 +150,10 @@ final class CheckCommand {
         return null;
     }
 
-    private static @Nullable String warning(@Nullable Mount mount) {
-        Mount.Flaw flaw = mount == null ? null : mount.flaw();
-        if (flaw != null && flaw.isCertain()) {
-            throw new LeaseConfigurationException("The directory " + flaw.what() + ".", flaw.action());
-        }
-        return flaw == null ? null : "The directory " + flaw.what() + ". " + flaw.action();
+    private @Nullable String warning(@Nullable Mount mount) {
+        MountCheck check = new MountCheck(path, mount);
+        check.requireSafe(EpochDirectory.Kind.STATE);
+        return check.warning(false);
     }
 
     private @Nullable String tryLinks(Path existing) throws IOException {
@@ -196,20 +193,6 @@ final class CheckCommand {
     /** Runs in the child process, which has to find the first file and create the second. */
     private static boolean runAsChild(Path first, Path answer) throws IOException {
         return isListed(first) && !isCreated(first) && isCreated(answer);
-    }
-
-    /** Compares this host's clock with that of the file server, which sets the modification time of a new file. */
-    private @Nullable String compareClocks() throws IOException {
-        Path file = newFile();
-        long beforeMs = System.currentTimeMillis();
-        FILES.create(file, CONTENTS);
-        long fileMs = Files.getLastModifiedTime(file).toMillis();
-        long skewMs = Math.max(beforeMs - fileMs, fileMs - System.currentTimeMillis());
-        return skewMs <= LARGEST_SKEW_MS
-                ? null
-                : "It differs from the file server's by " + skewMs / 1000
-                        + " s. Synchronize the clocks of all hosts, or set"
-                        + " lease.max-clock-skew to more than their difference.";
     }
 
     private static boolean isListed(Path file) throws IOException {

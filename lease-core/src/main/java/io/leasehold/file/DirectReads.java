@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.Mount;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -1,9 +1,14 @@
 package io.leasehold.file;
 
 import io.leasehold.file.EpochDirectory.Kind;
+import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Mount;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,20 +23,35 @@ public final class FileStores {
      * @param create whether to create the directory if it is missing. Its parents are never created
      * @param groupAccess whether the files' group may read and write them; otherwise only their owner can. It has
      *     no effect on Windows, where files inherit the permissions of their directory
+     * @param anyMount whether to accept a mount that is known to allow two leaders or to lose commits. Set it only to
+     *     read or move the data from there, while no other instance runs
      */
-    public record Options(boolean create, boolean groupAccess) {
+    public record Options(boolean create, boolean groupAccess, boolean anyMount) {
 
         /** Creates a missing directory, and gives access only to the owner. */
         public static final Options DEFAULTS = new Options(true, false);
+
+        /**
+         * Creates options that refuse an unsafe mount.
+         *
+         * @param create whether to create the directory if it is missing
+         * @param groupAccess whether the files' group may read and write them
+         */
+        public Options(boolean create, boolean groupAccess) {
+            this(create, groupAccess, false);
+        }
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(FileStores.class);
 
+    /** Leases, states and members are opened one by one, but their mount needs only one warning. */
+    private static final Set<Mount> REPORTED = ConcurrentHashMap.newKeySet();
+
     private FileStores() {}
 
     /**
-     * Opens the lease in a directory, and checks that the directory can hold it. If the mount is known to allow two
-     * leaders, this method refuses a new lease, and logs an error for an existing one.
+     * Opens the lease in a directory, and checks that the directory can hold it. It refuses a mount that is known
+     * to allow two leaders.
      *
      * @param path the absolute path of the directory, which is created if the options allow that
      * @param leaseName the lease's name, which must match the name in the directory's {@code marker.json}
@@ -44,7 +64,8 @@ public final class FileStores {
     }
 
     /**
-     * Opens the state of a lease in a directory of its own, and checks that the directory can hold it.
+     * Opens the state of a lease in a directory of its own, and checks that the directory can hold it. It refuses a
+     * mount that is known to allow two leaders or to lose commits.
      *
      * @param path the absolute path of the directory, which is created if the options allow that
      * @param leaseName the lease's name, which must match the name in the directory's {@code marker.json}
@@ -65,8 +86,17 @@ public final class FileStores {
         files.requireSupported(path);
         Path absolute = DirectoryCheck.requireAbsolute(path);
         EpochDirectory directory = new EpochDirectory(absolute, kind, leaseName, files);
-        new DirectoryCheck(absolute, files, options.create()).check(directory);
-        new MountCheck(absolute, files).report();
+        DirectoryCheck check = new DirectoryCheck(absolute, files, options.create());
+        check.requireValidPath();
+        MountCheck mount = new MountCheck(absolute, files.mount(absolute));
+        if (!options.anyMount()) {
+            mount.requireSafe(kind);
+        }
+        check.check(directory);
+        String warning = mount.warning(options.anyMount());
+        if (warning != null && REPORTED.add(Objects.requireNonNull(mount.mount()))) {
+            CheckWarnings.log(LOG, "{}", warning);
+        }
         if (options.groupAccess() && SystemFiles.hasLostSetgid(absolute)) {
             LOG.warn(
                     "{} lacks the setgid bit of its parent, so other users may be locked out despite group-access."

@@ -1,6 +1,7 @@
 package io.leasehold.file;
 
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Mount;
 import io.leasehold.internal.json.Json.UnreadableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

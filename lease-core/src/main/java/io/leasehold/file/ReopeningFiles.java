@@ -1,5 +1,6 @@
 package io.leasehold.file;
 
+import io.leasehold.internal.Mount;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;

@@ -57,7 +57,7 @@ public final class RunningCalls {
                     "stuck-after",
                     time.toString(),
                     "it must be between 1 ms and 365 days",
-                    "Choose a time in that range.");
+                    "Choose a time in that range, with its unit, such as 1m.");
         }
         return time;
     }

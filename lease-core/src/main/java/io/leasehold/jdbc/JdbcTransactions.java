@@ -82,6 +82,15 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     }
 
     @Override
+    public void committed() {
+        try {
+            store.flush();
+        } catch (SQLException e) {
+            LOG.debug("The database writes the transaction after its own delay", e);
+        }
+    }
+
+    @Override
     public void untag(Connection connection, StateRecord term) {
         try {
             new TermTag(store.dialect(), name, term).removeFrom(connection);

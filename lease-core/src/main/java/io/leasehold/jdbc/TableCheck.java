@@ -1,10 +1,16 @@
 package io.leasehold.jdbc;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.sql.Dialect;
+import io.leasehold.internal.sql.SqlFailure;
+import io.leasehold.store.LeaseStoreException;
 import java.sql.ResultSet;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.LoggerFactory;
@@ -40,6 +46,19 @@ final class TableCheck {
             return true;
         });
         checked.add(table);
+    }
+
+    List<Hazard> hazards(String table) throws LeaseStoreException {
+        try {
+            Dialect dialect = sessions.dialect();
+            return sessions.call(session -> dialect.hazards(session, table));
+        } catch (SQLException e) {
+            if (SqlFailure.isOperational(e) || e instanceof SQLTimeoutException) {
+                throw new LeaseStoreException("The table " + table + " can't be checked: " + Causes.summary(e), e);
+            }
+            LoggerFactory.getLogger(TableCheck.class).debug("The catalog doesn't show the table {}", table, e);
+            return List.of();
+        }
     }
 
     private TableFacts facts(Session session, Dialect dialect, String table) throws SQLException {

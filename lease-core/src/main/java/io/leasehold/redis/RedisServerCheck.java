@@ -1,15 +1,21 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Hazard;
+import io.leasehold.store.LeaseStoreException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.api.StatefulRedisConnection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,34 +46,58 @@ final class RedisServerCheck {
             warn("is a replica that accepts writes, so instances on its master can lead too. Connect to the master");
             throw new RedisFailure("its writes don't reach the master", RedisRefusal.READONLY, null);
         }
-        checkPersistence(info);
-        checkEviction(info);
+        Hazard unsynced = unsynced(info);
+        if (unsynced != null) {
+            CheckWarnings.log(LOG, "{}", unsynced.text());
+        }
+        if (memorySetting(info, "maxmemory-policy") == null) {
+            warn("doesn't report its maxmemory-policy. An allkeys-* policy can delete a lease or its state. Allow the"
+                    + " user to run INFO, so that the policy can be checked");
+        }
         passed = true;
     }
 
-    private void checkPersistence(Map<String, String> info) throws RedisFailure {
-        Map<String, String> config = config("append*");
-        String appendOnly = "0".equals(info.get("aof_enabled")) ? "no" : config.getOrDefault("appendonly", "unknown");
-        String sync = config.getOrDefault("appendfsync", "unknown");
-        if (appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")) {
-            warn("can lose acknowledged writes in a crash, including those of a lease or its state: appendonly is "
-                    + appendOnly + ", appendfsync is " + sync
-                    + ". Set appendonly to yes and appendfsync to always");
+    List<Hazard> hazards() throws LeaseStoreException {
+        try {
+            Map<String, String> info = info();
+            return Stream.concat(Stream.ofNullable(eviction(info)), Stream.ofNullable(unsynced(info)))
+                    .toList();
+        } catch (RedisFailure e) {
+            throw new LeaseStoreException("The settings of " + location + " can't be read: " + e.getMessage(), e);
         }
     }
 
-    private void checkEviction(Map<String, String> info) throws RedisFailure {
-        String policy = info.get("maxmemory_policy");
-        if (policy == null) {
-            policy = config("maxmemory-policy").get("maxmemory-policy");
-        }
-        if (policy == null) {
-            warn("doesn't report its maxmemory-policy. An allkeys-* policy can delete a lease or its state. Allow the"
-                    + " user to run INFO, so that the policy can be checked");
-        } else if (policy.startsWith("allkeys-")) {
-            warn("can delete a lease or its state when its memory is full: maxmemory-policy is " + policy
-                    + ". Set it to noeviction, or to a policy for keys with an expiry");
-        }
+    /** Redis ignores its snapshot if it starts with appendonly, so the remedy must not begin with a restart. */
+    private @Nullable Hazard unsynced(Map<String, String> info) throws RedisFailure {
+        Map<String, String> config = config("append*");
+        String appendOnly = "0".equals(info.get("aof_enabled")) ? "no" : config.getOrDefault("appendonly", "unknown");
+        String sync = config.getOrDefault("appendfsync", "unknown");
+        return appendOnly.equals("no") || sync.equals("everysec") || sync.equals("no")
+                ? new Hazard(
+                        Hazard.Kind.LOSES_IN_CRASH,
+                        location + " can lose acknowledged writes in a crash: appendonly is " + appendOnly
+                                + ", appendfsync is " + sync + ".",
+                        "Turn on appendonly and appendfsync always on the live server, as lease-core/docs/redis.md shows. A"
+                                + " restart with appendonly alone deletes all data. On a managed Redis, keep the state in another store.")
+                : null;
+    }
+
+    /** Without a limit on its memory, Redis evicts nothing. */
+    private @Nullable Hazard eviction(Map<String, String> info) throws RedisFailure {
+        String policy = memorySetting(info, "maxmemory-policy");
+        return policy != null && policy.startsWith("allkeys-") && !"0".equals(memorySetting(info, "maxmemory"))
+                ? new Hazard(
+                        Hazard.Kind.UNSAFE,
+                        location + " can delete a lease or its state when its memory is full: maxmemory-policy is "
+                                + policy + ".",
+                        "Set it to noeviction, or to volatile-lru if a cache's keys have an expiry. Or use another store."
+                                + ChangeAdvice.BEFORE_A_MOVE)
+                : null;
+    }
+
+    private @Nullable String memorySetting(Map<String, String> info, String name) throws RedisFailure {
+        String value = info.get(name.replace('-', '_'));
+        return value != null ? value : config(name).get(name);
     }
 
     private Map<String, String> info() throws RedisFailure {

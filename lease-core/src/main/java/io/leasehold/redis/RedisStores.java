@@ -1,8 +1,10 @@
 package io.leasehold.redis;
 
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.SuspendableClient;
 import io.leasehold.state.ConditionalStateStore;
 import io.leasehold.store.ConditionalLeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -12,6 +14,7 @@ import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.resource.ClientResources;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -179,6 +182,10 @@ public final class RedisStores implements AutoCloseable {
 
     void checkServer() throws RedisFailure {
         serverCheck.run();
+    }
+
+    List<Hazard> hazards() throws LeaseStoreException {
+        return serverCheck.hazards();
     }
 
     /** The address without credentials. */

@@ -1,17 +1,25 @@
 package io.leasehold.s3;
 
 import io.leasehold.internal.ChangeAdvice;
+import io.leasehold.internal.Workers;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether a server enforces the conditions of writes. A result is final, and an inconclusive probe runs
@@ -26,6 +34,10 @@ final class ConditionProbe {
 
     private static final String WRONG_ETAG = "\"" + "0".repeat(32) + "\"";
     private static final int REPLACE_ATTEMPTS = 8;
+    private static final int RACES = 6;
+    private static final int RACERS = 4;
+    private static final int RACE_MS = 750;
+    private static final Logger LOG = LoggerFactory.getLogger(ConditionProbe.class);
 
     private final S3Requests requests;
     private final Duration timeout;
@@ -99,7 +111,40 @@ final class ConditionProbe {
         if (accepts(spare, ifMatch(WRONG_ETAG))) {
             return "it replaced an object although If-Match named another ETag";
         }
-        return accepts(missing, etag) ? createdMissing() : null;
+        if (accepts(missing, etag)) {
+            return createdMissing();
+        }
+        return findLostUpdate();
+    }
+
+    /** One race finds a server that compares before it locks only by chance, so there are several. */
+    private @Nullable String findLostUpdate() throws IOException, InterruptedException {
+        for (int race = 0; race < RACES; race++) {
+            String etag = ifMatch(spareEtag());
+            Callable<Boolean> write = () -> accepts(spare, etag);
+            List<Future<Boolean>> results =
+                    Workers.SHARED.invokeAll(Collections.nCopies(RACERS, write), RACE_MS, TimeUnit.MILLISECONDS);
+            int winners = 0;
+            for (Future<Boolean> result : results) {
+                winners += isAccepted(result) ? 1 : 0;
+            }
+            if (winners > 1) {
+                return "it accepted " + winners + " concurrent writes whose If-Match named the same ETag";
+            } else if (results.stream().anyMatch(Future::isCancelled)) {
+                // A server that makes the losers wait would delay the start with each further race.
+                break;
+            }
+        }
+        return null;
+    }
+
+    private static boolean isAccepted(Future<Boolean> write) throws InterruptedException {
+        try {
+            return !write.isCancelled() && write.get();
+        } catch (ExecutionException e) {
+            LOG.debug("A concurrent write of the probe has failed", e);
+            return false;
+        }
     }
 
     private String createdMissing() {

@@ -282,6 +282,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
             boolean isThere = committed || (next != null && isIn(database.inTransaction(database::lock), next));
             if (isThere && next != null) {
                 committed(next);
+                database.committed();
             }
             return isThere;
         };

@@ -203,6 +203,9 @@ public abstract class ConditionalStateStore implements StateStore {
          */
         default void untag(Connection connection, StateRecord term) {}
 
+        /** Called after a transaction has committed a change of the state. Must not throw. */
+        default void committed() {}
+
         /**
          * Takes a shared lock on the state if the term still owns it. A successor waits for that lock.
          *

@@ -360,7 +360,6 @@ final class ExploredProcess implements Executor {
                 || object instanceof LeaseCounters
                 || object instanceof Observers
                 || object instanceof CrashMonitor
-                || object.getClass().getSimpleName().equals("ClockSkewMonitor")
                 || object instanceof RequestedFiles
                 || object instanceof VouchingStateStore.Witness
                 || object instanceof ThreadLocal;

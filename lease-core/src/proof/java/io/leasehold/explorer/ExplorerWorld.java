@@ -77,21 +77,6 @@ final class ExplorerWorld {
         return this;
     }
 
-    /** Processes that take all wall clocks to be alike. */
-    ExplorerWorld trustingClocks() {
-        settings.replaceAll(s -> new LeaseSettings(
-                s.name(),
-                s.holderPrefix(),
-                s.application(),
-                s.ttl(),
-                s.renewInterval(),
-                s.drainTimeout(),
-                s.retryDelay(),
-                Duration.ZERO,
-                s.stepDownTimeout()));
-        return this;
-    }
-
     ExplorerWorld allow(Allowance what, int howOften) {
         allowed.put(what, howOften);
         return this;

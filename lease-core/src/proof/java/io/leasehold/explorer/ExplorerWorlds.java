@@ -129,7 +129,6 @@ final class ExplorerWorlds {
                         .lasting(5)
                         .after("A", "B", "tick", "tick", "tick", "A until MOVE /lease/term-1.json", "tick"),
                 ExplorerWorld.of("three processes, a claim is slow", 2, 2, 2)
-                        .trustingClocks()
                         .lasting(6)
                         .after(
                                 "A",

@@ -93,15 +93,6 @@ final class ElectionMutants {
                                 "found.record() != null ? found.record().ttl() : memory.longestTtl();",
                                 "found.record() != null ? found.record().ttl() : candidate.settings().ttl();")),
                 Mutant.explored(
-                        "A_BARE_CLAIM_CAN_HAVE_EXPIRED",
-                        "three processes, a claim is slow",
-                        Rule.ONE_HOLDER,
-                        Mutant.edit(
-                                STANDBY,
-                                "record != null && wasRenewed(record) && record.expiresAt()",
-                                "record != null && record.expiresAt()"),
-                        Mutant.A_LATE_RENEW_COUNTS),
-                Mutant.explored(
                         "A_LOST_EPOCH_NEED_NOT_LAST",
                         "two processes, the lease is emptied",
                         Rule.ONE_HOLDER,
@@ -147,9 +138,12 @@ final class ElectionMutants {
                                 "return wait.toNanos() - (beforeRead",
                                 "return wait.toNanos() / 2 - (beforeRead")),
                 Mutant.simulated(
-                        "SKEW_IS_NOT_ALLOWED_FOR",
+                        "THE_WALL_CLOCK_IS_TRUSTED",
                         Rule.ONE_HOLDER,
-                        Mutant.edit(STANDBY, ".minus(candidate.settings().maxClockSkew());", ";")),
+                        Mutant.edit(
+                                STANDBY,
+                                "boolean vacant = isFree(found)",
+                                "boolean vacant = isFree(found) || (found.record() != null && found.record().expiresAt().toEpochMilli() < beforeRead.wallMs())")),
                 Mutant.explored(
                         "A_FLOOR_THAT_ROSE_IS_NO_CHANGE",
                         "two processes, the lease is emptied",

@@ -3,6 +3,8 @@ package io.leasehold.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.LeaderLease;
+import io.leasehold.LeaseSettings;
 import io.leasehold.faults.Ports;
 import io.leasehold.file.LogCapture;
 import io.leasehold.state.StateStoreException;
@@ -41,11 +43,10 @@ class RedisCheckTest {
     @ParameterizedTest
     @ValueSource(strings = {"CONFIG", "INFO"})
     void evictionAndPersistenceAreReportedWithoutOneCommand(String disabled) throws Exception {
-        server.start("--maxmemory-policy", "allkeys-lru", "--rename-command", disabled, "");
-        assertThat(warnings())
-                .satisfiesExactly(
-                        first -> assertThat(first).contains("appendonly is no"),
-                        second -> assertThat(second).contains("maxmemory-policy is allkeys-lru"));
+        server.start("--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru", "--rename-command", disabled, "");
+        assertThat(warnings()).singleElement().asString().contains("appendonly is no");
+        LeaderLease lease = new LeaderLease(LeaseSettings.builder("orders").build(), stores.lease("orders"), null);
+        assertThatThrownBy(lease::check).hasMessageContaining("maxmemory-policy is allkeys-lru");
         assertThat(server.command("DBSIZE")).isEqualTo(":0");
     }
 

@@ -384,17 +384,8 @@ class RedisOutagesTest {
                 assertThat(log.warnings())
                         .singleElement()
                         .asString()
-                        .contains("appendonly is no", "Set appendonly to yes and appendfsync to always");
+                        .contains("appendonly is no", "on the live server");
             }
-        }
-    }
-
-    @Test
-    void aServerThatMayEvictALeaseIsNamed() throws Exception {
-        server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
-        try (LogCapture log = new LogCapture()) {
-            store(PATIENT).check();
-            assertThat(log.warnings()).last().asString().contains("maxmemory-policy is allkeys-lru");
         }
     }
 

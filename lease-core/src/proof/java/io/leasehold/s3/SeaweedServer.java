@@ -60,16 +60,21 @@ public final class SeaweedServer {
     /** The one server of this JVM. Returns when {@link #BUCKET} accepts writes, about 20 s after the start. */
     public static synchronized SeaweedServer shared() {
         if (shared == null) {
-            Path program = Requirements.serverProgram("seaweedfs", "weed");
-            SeaweedServer server = new SeaweedServer();
-            try {
-                server.start(program, Files.createTempDirectory("seaweed"));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            shared = server;
+            shared = start("seaweedfs");
         }
         return shared;
+    }
+
+    /** Starts a further server, from that directory of {@code .servers}. */
+    static SeaweedServer start(String installation) {
+        Path program = Requirements.serverProgram(installation, "weed");
+        SeaweedServer server = new SeaweedServer();
+        try {
+            server.start(program, Files.createTempDirectory("seaweed"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return server;
     }
 
     /** A client for a loopback port, such as that of a proxy, with dummy credentials and the SDK's default retries. */

@@ -54,7 +54,7 @@ class CrashesTest {
     @EnabledOnOs(value = OS.LINUX, disabledReason = "Crash detection needs Linux's /proc")
     void aLoneInstanceThatIsKilledAndStartedAgainLeadsBeforeTheTtl() throws Exception {
         Timing usual = Timing.NO_EXPIRY;
-        Timing timing = new Timing(usual.ttl(), Duration.ofSeconds(1), usual.drain(), usual.skew());
+        Timing timing = new Timing(usual.ttl(), Duration.ofSeconds(1), usual.drain());
         try (Scenario scenario = new Scenario("restarts", timing)) {
             Replicas replicas = scenario.replicas();
             replicas.start(host());

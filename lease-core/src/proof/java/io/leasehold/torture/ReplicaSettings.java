@@ -14,10 +14,8 @@ import java.util.List;
  * @param ttl how long a term lasts without a confirmed renew
  * @param renew the renew interval
  * @param drain how long the work may take to stop
- * @param skew how far apart wall clocks may be, at a cold start
  */
-record ReplicaSettings(
-        Path lease, Path state, Path history, Duration ttl, Duration renew, Duration drain, Duration skew) {
+record ReplicaSettings(Path lease, Path state, Path history, Duration ttl, Duration renew, Duration drain) {
     static final String LEASE_NAME = "tortured";
 
     List<String> arguments() {
@@ -27,8 +25,7 @@ record ReplicaSettings(
                 history.toString(),
                 ttl.toString(),
                 renew.toString(),
-                drain.toString(),
-                skew.toString());
+                drain.toString());
     }
 
     static ReplicaSettings parse(String... arguments) {
@@ -38,8 +35,7 @@ record ReplicaSettings(
                 Path.of(arguments[2]),
                 Duration.parse(arguments[3]),
                 Duration.parse(arguments[4]),
-                Duration.parse(arguments[5]),
-                Duration.parse(arguments[6]));
+                Duration.parse(arguments[5]));
     }
 
     LeaseSettings leaseSettings() {
@@ -47,7 +43,6 @@ record ReplicaSettings(
                 .ttl(ttl)
                 .renewInterval(renew)
                 .drainTimeout(drain)
-                .maxClockSkew(skew)
                 .build();
     }
 }

@@ -35,8 +35,7 @@ final class Replicas implements AutoCloseable {
                 histories.resolve(name + ".history"),
                 timing.ttl(),
                 timing.renew(),
-                timing.drain(),
-                timing.skew());
+                timing.drain());
         Replica replica = new Replica(name, host, settings, code);
         synchronized (all) {
             all.add(replica);

@@ -8,21 +8,15 @@ import java.time.Duration;
  * @param ttl how long a term lasts without a confirmed renew
  * @param renew the renew interval
  * @param drain how long the work may take to stop
- * @param skew how far apart wall clocks may be, at a cold start
  */
-record Timing(Duration ttl, Duration renew, Duration drain, Duration skew) {
+record Timing(Duration ttl, Duration renew, Duration drain) {
     /** For scenarios in which no term may expire, however slow the machine is. */
-    static final Timing NO_EXPIRY =
-            new Timing(Duration.ofHours(1), Duration.ofMillis(100), Duration.ofMinutes(10), Duration.ofSeconds(60));
+    static final Timing NO_EXPIRY = new Timing(Duration.ofHours(1), Duration.ofMillis(100), Duration.ofMinutes(10));
 
     /** A ttl of this machine's pace, with a quarter of it for the work to stop. */
     static Timing ofMillis(long usualTtlMs) {
         long ttlMs = usualTtlMs * Torture.pace();
-        return new Timing(
-                Duration.ofMillis(ttlMs),
-                Duration.ofMillis(ttlMs / 6),
-                Duration.ofMillis(ttlMs / 4),
-                Duration.ofSeconds(60));
+        return new Timing(Duration.ofMillis(ttlMs), Duration.ofMillis(ttlMs / 6), Duration.ofMillis(ttlMs / 4));
     }
 
     /** So many ttls. */

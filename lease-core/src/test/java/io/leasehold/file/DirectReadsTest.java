@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.leasehold.internal.Mount;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
@@ -218,8 +219,8 @@ class DirectReadsTest {
     void aJreWithoutTheModuleReadsFromTheCacheAndHasAWarning() throws Exception {
         Path file = Files.writeString(directory.resolve("file"), "checkpoints");
         assertThat(run("--limit-modules=java.base", SmallJre.class, file))
-                .contains("read checkpoints", "isCertain=false", "jdk.unsupported");
-        assertThat(NFS.flaw()).isNull();
+                .contains("read checkpoints", "jdk.unsupported");
+        assertThat(new MountCheck(directory, NFS).warning(false)).isNull();
     }
 
     @Test
@@ -254,7 +255,7 @@ class DirectReadsTest {
         public static void main(String[] arguments) throws IOException {
             byte[] contents = new SystemFiles(FileStores.Options.DEFAULTS, path -> NFS).read(Path.of(arguments[0]), 99);
             System.out.println("read " + new String(Objects.requireNonNull(contents), StandardCharsets.UTF_8));
-            System.out.println(NFS.flaw());
+            System.out.println(new MountCheck(Path.of(arguments[0]), NFS).warning(false));
         }
     }
 

@@ -82,13 +82,4 @@ class FileStoreCheckTest {
         lease.check();
         state.check();
     }
-
-    @Test
-    void aMountThatAllowsTwoLeadersFails() {
-        DirectoryCheck check = new DirectoryCheck(parent, files, true);
-        Mount mount = new Mount("/", parent, "nfs4 server:/export", "rw,nocto");
-        assertThatThrownBy(() -> check.requireUsable(new TestDirectory(parent).lease(files), mount))
-                .isInstanceOf(LeaseConfigurationException.class)
-                .hasMessageContaining("nocto");
-    }
 }

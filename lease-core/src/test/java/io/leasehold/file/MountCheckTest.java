@@ -9,7 +9,10 @@ import io.leasehold.LeaderLease;
 import io.leasehold.LeaseSettings;
 import io.leasehold.file.FaultyFiles.Fault;
 import io.leasehold.file.FaultyFiles.Operation;
+import io.leasehold.internal.Mount;
 import io.leasehold.internal.json.Json;
+import io.leasehold.state.StateSession;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseRecords;
@@ -18,6 +21,7 @@ import io.leasehold.store.WriteOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +66,7 @@ class MountCheckTest {
 
         assertThatThrownBy(() -> open("orders"))
                 .isInstanceOf(LeaseConfigurationException.class)
-                .hasMessageContainingAll("No new lease", remedy);
+                .hasMessageContainingAll("lead", remedy);
         assertThat(point).isEmptyDirectory();
     }
 
@@ -77,69 +81,28 @@ class MountCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cifs //server/share", "smb3 //server/share"})
-    void smbWorksWithOneWarningWhateverItsOptions(String type) throws Exception {
-        files.mountAs(new Mount("/", point, type, "rw,cache=none,actimeo=0,nohandlecache,nolease"));
-
-        assertLeads("orders");
-        assertLeads("invoices");
-        open("orders").check();
-
-        assertThat(log.warnings())
-                .singleElement()
-                .asString()
-                .contains(type, "a takeover can lose checkpoints", "Use NFS or another store", "recovery.md");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"fuse.glusterfs server:/orders", "fuse.glusterfs server:/rclone"})
-    void glusterFsWorksWithOneWarningWhateverTheNameOfItsVolume(String type) throws Exception {
+    @ValueSource(strings = {"cifs //server/share", "smb3 //server/share", "fuse.glusterfs server:/rclone"})
+    void aMountThatLosesCommitsHoldsALeaseButNoState(String type) throws Exception {
         mount(type);
 
-        assertLeads("orders");
-        assertLeads("invoices");
         open("orders").check();
 
-        assertThat(log.warnings())
-                .singleElement()
-                .asString()
-                .contains("GlusterFS", type, "a takeover can lose checkpoints", "Use NFS or another store")
-                .doesNotContain("unknown FUSE", "SMB");
+        assertThatThrownBy(() -> files.stateStore(point.resolve("state")))
+                .hasMessageContainingAll(type, "a takeover can lose checkpoints", "recovery.md");
+        assertThat(log.warnings()).isEmpty();
     }
 
     @Test
-    void anOutageAtStartupOnlyPostponesTheRefusal() {
-        mount(RCLONE);
-        files.inject(Operation.LIST, Fault.FAILS);
-        LeaseStore lease = open("orders");
-        files.heal();
-
-        assertThatThrownBy(lease::initialize).hasMessageContaining("No new lease");
-        assertThat(point).isEmptyDirectory();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"orders, orders", "orders-0, orders-3", "orders-1, orders-0", "orders, orders/.instance-0"})
-    void anExistingLeaseAndItsNewMembersLeadWithOneError(String existing, String opened) throws Exception {
-        open(existing).initialize();
+    void anExistingLeaseOnAnUnsafeMountIsRefusedButItsStateCanBeRead() throws Exception {
+        assertLeads("orders");
         mount(RCLONE);
 
-        assertLeads(opened);
+        assertThatThrownBy(() -> open("orders")).hasMessageContainingAll("rclone", "Before you move a lease in use");
 
-        assertThat(log.messages(Level.ERROR))
-                .singleElement()
-                .asString()
-                .contains("rclone", "Use a local disk, NFS or another store. Before you move a lease in use");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"orders", "orders-0", "orders-1"})
-    void neitherAnotherLeaseNorAnEmptyDirectoryCountsAsExisting(String name) throws Exception {
-        open("bills-0").initialize();
-        Files.createDirectory(point.resolve("orders-0"));
-        mount(RCLONE);
-
-        assertThatThrownBy(() -> open(name)).hasMessageContaining("No new lease");
+        FileStores.Options anyMount = new FileStores.Options(false, false, true);
+        EpochDirectory state = FileStores.directory(
+                point.resolve("orders/state"), EpochDirectory.Kind.STATE, "orders", anyMount, files);
+        assertThat(new FileStateStore(state, false).head().epoch()).isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -154,11 +117,7 @@ class MountCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "fuse orders-bucket, unknown FUSE",
-        "fuse.glusterfs server:/orders, GlusterFS",
-        "9p share, different inode numbers"
-    })
+    @CsvSource({"fuse orders-bucket, unknown FUSE", "9p share, different inode numbers"})
     void renewalsOfAHostWithOtherInodeNumbersAreNotReportedAtEachPoll(String type, String warning) throws Exception {
         mount(type);
         LeaseStore standby = open("orders");
@@ -191,5 +150,22 @@ class MountCheckTest {
                     .asString()
                     .endsWith("(id " + store.read().leaseId() + ")");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ext4 /dev/sda1, backup", "nfs4 filer:/, interrupted"})
+    void whatAKillLeavesOverridesARestoreOnlyWhereARenameHasAGap(String type, String expected) throws Exception {
+        mount(type);
+        files.stateStore(point).open(1, "a", "id").write(Map.of("v", "backup"));
+        byte[] backup = Files.readAllBytes(point.resolve("term-1.json"));
+        StateSession killed = files.stateStore(point).open(2, "a", "id");
+        files.inject(Operation.MOVE, Fault.FAILS);
+        assertThatThrownBy(() -> killed.write(Map.of("v", "interrupted"))).isInstanceOf(StateStoreException.class);
+        files.heal();
+
+        Files.delete(point.resolve("term-2.json"));
+        Files.write(point.resolve("term-1.json"), backup);
+
+        assertThat(files.stateStore(point).open(3, "b", "id").entries()).containsEntry("v", expected);
     }
 }

@@ -44,6 +44,8 @@ public final class FakeS3 implements AutoCloseable {
         IGNORES_IF_NONE_MATCH,
         IGNORES_A_WRONG_ETAG,
         CREATES_IN_SPITE_OF_IF_MATCH,
+        /** Compares the ETag before it takes its lock, so two concurrent writes of one version both succeed. */
+        COMPARES_BEFORE_IT_LOCKS,
         REFUSES_EVERY_IF_MATCH,
         SENDS_NO_ETAG
     }
@@ -84,6 +86,7 @@ public final class FakeS3 implements AutoCloseable {
     private final List<String> requests = new ArrayList<>();
     private final List<S3Client> clients = new ArrayList<>();
     private @Nullable Fault fault;
+    private @Nullable String lastMatch;
     private Consumer<String> beforeRequest = request -> {};
 
     public FakeS3() {
@@ -225,9 +228,12 @@ public final class FakeS3 implements AutoCloseable {
         if (ifMatch != null && stored == null && !defects.contains(Defect.CREATES_IN_SPITE_OF_IF_MATCH)) {
             return Reply.error(404, "NoSuchKey");
         }
-        if (stored != null && refuses(stored, ifMatch, headers.containsKey("If-None-Match"))) {
+        boolean overtaken =
+                defects.contains(Defect.COMPARES_BEFORE_IT_LOCKS) && ifMatch != null && ifMatch.equals(lastMatch);
+        if (stored != null && !overtaken && refuses(stored, ifMatch, headers.containsKey("If-None-Match"))) {
             return Reply.error(412, "PreconditionFailed");
         }
+        lastMatch = ifMatch;
         put(key, text);
         return new Reply(200, "", read(key).etag());
     }

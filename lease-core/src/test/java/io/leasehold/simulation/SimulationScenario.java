@@ -137,7 +137,7 @@ final class SimulationScenario {
                 : random.nextBoolean() ? MOST_SLEW_PPM : -MOST_SLEW_PPM;
     }
 
-    /** How far a host's wall clock is set wrong; any two of them differ by less than the allowed skew. */
+    /** How far a host's wall clock is set wrong. */
     long drawSkewMs() {
         return wildClocks
                 ? random.nextLong(
@@ -168,7 +168,6 @@ final class SimulationScenario {
                 .ttl(ttl)
                 .drainTimeout(drain)
                 .stepDownTimeout(drain.multipliedBy(4))
-                .maxClockSkew(wildClocks ? Duration.ofDays(365) : Duration.ofMillis(SKEW_MS))
                 .build();
     }
 

@@ -45,7 +45,12 @@ public final class Election {
     private static final Logger LOG = LoggerFactory.getLogger(Election.class);
 
     /** The objects that live for one term. */
-    private record Leadership(Term term, Leader leader, TermRecorder recorder, ListenerNotifier.Startup startup) {}
+    private record Leadership(
+            Term term,
+            @Nullable StateSession session,
+            Leader leader,
+            TermRecorder recorder,
+            ListenerNotifier.Startup startup) {}
 
     private final Candidate candidate;
     private final Telemetry telemetry;
@@ -151,6 +156,9 @@ public final class Election {
         // 6. Return to step 1.
         if (next instanceof Next.TermEnded ended) {
             lastSeen = current.leader().record();
+            if (current.session() != null) {
+                candidate.memory().sawState(current.session().entries());
+            }
             standby.reset(ended, current.leader().recordOfLapsedTerm());
             if (ended == Next.TermEnded.OFFER) {
                 candidate.memory().offered(candidate.clock());
@@ -189,7 +197,7 @@ public final class Election {
                 telemetry.observers().begin(Operation.START, term),
                 () -> recordHandOver(won));
         lastSeen = won.record();
-        leadership = new Leadership(term, leader, recorder, startup);
+        leadership = new Leadership(term, session, leader, recorder, startup);
         telemetry.counters().acquired();
         // close() or rest() may have been called during the claim.
         if (closing) {

@@ -4,11 +4,13 @@ import io.leasehold.internal.Accessor;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.internal.json.Json.Marker;
 import io.leasehold.internal.json.LeaseContents;
+import io.leasehold.internal.state.ReservedEntries;
 import io.leasehold.store.LeaseRecord;
 import io.leasehold.store.LeaseSnapshot;
 import io.leasehold.store.LeaseStoreException;
 import io.leasehold.store.StateVersion;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What this process knows about a lease. It is kept when the lease is closed and started again. Thread-safe. */
@@ -35,8 +37,9 @@ public final class LeaseMemory {
     private @Nullable Long offeredAtNs;
     private boolean onlyWatches;
     private volatile ClaimCheck claimCheck = () -> {};
-    private boolean warningsOnly;
     private boolean hasCheckpoints = true;
+    private boolean sawCheckpoints;
+    private boolean isMember;
     private boolean othersFirst;
     private boolean usesHeadStarts;
 
@@ -115,13 +118,9 @@ public final class LeaseMemory {
         return onlyWatches;
     }
 
-    /** Stops logging which instance leads, for a lease whose owner logs that itself. To be called before the start. */
-    public synchronized void logWarningsOnly() {
-        warningsOnly = true;
-    }
-
+    /** The owner of a member lease logs which instance leads. */
     public synchronized boolean logsWarningsOnly() {
-        return warningsOnly;
+        return isMember;
     }
 
     /** Declares that the state has no checkpoints, so that a term may begin although it is lost or old. */
@@ -131,6 +130,21 @@ public final class LeaseMemory {
 
     synchronized boolean hasCheckpoints() {
         return hasCheckpoints;
+    }
+
+    /** Records whether the state had checkpoints of the application when this process last read it. */
+    public synchronized void sawState(Map<String, String> entries) {
+        sawCheckpoints = !ReservedEntries.hide(entries).isEmpty();
+    }
+
+    /** Declares that this is a member lease, whose entries are assignments. To be called before the start. */
+    public synchronized void useAsMember() {
+        isMember = true;
+    }
+
+    /** Whether a term that begins with an empty state would repeat work. */
+    synchronized boolean knowsCheckpoints() {
+        return sawCheckpoints && !isMember;
     }
 
     /** The memory of a process that has just started, for a check of the stores. */

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the lease, and decides when it may be claimed. A lease has expired when this process has seen it unchanged for a ttl on
- * its own monotonic clock. Only the first poll of a process trusts the leader's wall clock. A process needs no such wait after
- * a term of its own has lapsed. Used by one thread at a time.
+ * its own monotonic clock. No other host's wall clock is trusted. A process needs no such wait after a term of its own has
+ * lapsed. Used by one thread at a time.
  */
 final class Standby {
     private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
@@ -29,7 +29,6 @@ final class Standby {
     private final LeaseClock clock;
     private final CrashMonitor crashes;
     private final Logger leadershipLog;
-    private final ClockSkewMonitor clockSkew;
     private final StoreValidator stores;
 
     /** The lease at the last poll, and the time at which it was first seen like that. */
@@ -60,7 +59,6 @@ final class Standby {
         this.clock = candidate.clock();
         this.crashes = crashes;
         this.leadershipLog = leadershipLog;
-        this.clockSkew = new ClockSkewMonitor(candidate.settings(), clock);
         this.stores = stores;
     }
 
@@ -70,7 +68,6 @@ final class Standby {
      * @param workHasStopped whether the work of this process's last term has certainly stopped
      */
     Next poll(boolean workHasStopped) throws LeaseStoreException {
-        boolean firstPoll = seen == null && memory.highestEpoch() == 0;
         if (seen == null) {
             highestKnown = stores.stateEpochIfReadable();
         }
@@ -82,13 +79,11 @@ final class Standby {
         }
         logJoining(found);
         observe(found);
-        clockSkew.observe(found, beforeRead);
         if (wasRenewedByAnother(found)) {
             stores.rememberState();
         }
         boolean vacant = isFree(found)
                 || crashes.holderHasCrashed(found)
-                || (firstPoll && expiredLongAgo(found, beforeRead))
                 || (workHasStopped && isLeftFromOwnTerm(found, beforeRead));
         long expiresInNs = expiresInNs(found, beforeRead, false);
         leaderIsGone = vacant || expiresInNs <= 0;
@@ -180,14 +175,6 @@ final class Standby {
 
     private static boolean isFree(LeaseSnapshot found) {
         return LeaseContents.of(found).isFree();
-    }
-
-    /** A claim that was never renewed doesn't count: the leader before it may still be within its term. */
-    private boolean expiredLongAgo(LeaseSnapshot found, Moment beforeRead) {
-        LeaseRecord record = found.record();
-        Instant longAgo = Instant.ofEpochMilli(beforeRead.wallMs())
-                .minus(candidate.settings().maxClockSkew());
-        return record != null && wasRenewed(record) && record.expiresAt().isBefore(longAgo);
     }
 
     /**

@@ -136,6 +136,12 @@ public final class StoreValidator {
             return named;
         }
         if (found.epoch() == 0 && head.equals(StateHead.NONE)) {
+            if (memory.knowsCheckpoints()) {
+                loss = "The lease at " + candidate.store().location() + " and its state at " + states.location()
+                        + " were both lost, with their checkpoints. This instance doesn't lead until they are restored."
+                        + " To accept the loss instead, restart it. All work then runs again.";
+                throw new StateStoreException(loss);
+            }
             // Both are new, or both were lost. A process that has just started can't tell the difference.
             return StateVersion.NONE;
         }

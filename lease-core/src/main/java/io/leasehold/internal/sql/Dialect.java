@@ -1,6 +1,7 @@
 package io.leasehold.internal.sql;
 
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Hazard;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -54,6 +55,16 @@ public abstract class Dialect {
 
     /** Logs the settings that weaken a guarantee. */
     public abstract void logWarnings(SqlSession session) throws SQLException;
+
+    /** Finds the hazards of the database and of a table, whose name may include its schema. */
+    public List<Hazard> hazards(SqlSession session, String table) throws SQLException {
+        return List.of();
+    }
+
+    /** A statement that makes the acknowledged commits survive a kill of the server, or null if they always do. */
+    public @Nullable String flush() {
+        return null;
+    }
 
     /** Adapts this dialect to the server's settings and to the state table, before a term opens. */
     public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {

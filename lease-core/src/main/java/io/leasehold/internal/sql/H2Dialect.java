@@ -1,6 +1,8 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,6 +10,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +21,19 @@ import org.jspecify.annotations.Nullable;
 final class H2Dialect extends Dialect {
     /** How long the old leader gets to commit before it is aborted. H2 ends a wait for a lock after a second or two. */
     private static final int ABORT_AFTER_MS = 200;
+
+    private static final String FLUSH = "checkpoint";
+    private static final String NO_ADMIN = "90040";
+
+    private final boolean flushes;
+
+    H2Dialect() {
+        this(false);
+    }
+
+    private H2Dialect(boolean flushes) {
+        this.flushes = flushes;
+    }
 
     @Override
     public String scriptName() {
@@ -63,13 +80,69 @@ final class H2Dialect extends Dialect {
         }
         LOG.info("On H2, a frozen leader's transaction keeps its row locks until the process resumes or ends."
                 + " A new leader that needs those rows has to wait");
-        if (!url.startsWith("jdbc:h2:tcp:") && !url.startsWith("jdbc:h2:ssl:") && !hasAutoServer(session)) {
+        if (!isOnServer(session) && !hasAutoServer(session)) {
             // Only for the check, because such a file is a safe choice for a single instance.
             CheckWarnings.add(
                     "The lease's database is an H2 file without a server. Only one process can open it, and an"
                             + " instance with a file of its own leads too. Run only one instance, or use a database that all"
                             + " instances reach. To move a lease in use, follow lease-core/docs/recovery.md");
         }
+    }
+
+    @Override
+    public Dialect adaptTo(SqlSession session, String stateTable) throws SQLException {
+        return new H2Dialect(delaysWrites(session) && mayFlush(session));
+    }
+
+    /**
+     * H2 acknowledges a commit up to half a second before it writes it. Without that delay, the application's threads
+     * would write the file, and an interrupt of one of them would close the database.
+     */
+    @Override
+    public @Nullable String flush() {
+        return flushes ? FLUSH : null;
+    }
+
+    private static boolean mayFlush(SqlSession session) throws SQLException {
+        try {
+            session.execute(FLUSH);
+            return true;
+        } catch (SQLException e) {
+            if (!NO_ADMIN.equals(e.getSQLState())) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static boolean delaysWrites(SqlSession session) throws SQLException {
+        return !session.value("select 1 from information_schema.settings where setting_name = 'WRITE_DELAY'"
+                        + " and setting_value <> '0' and database_path() is not null")
+                .isEmpty();
+    }
+
+    @Override
+    public List<Hazard> hazards(SqlSession session, String table) throws SQLException {
+        List<Hazard> hazards = new ArrayList<>();
+        if (!isOnServer(session)) {
+            hazards.add(new Hazard(
+                    Hazard.Kind.PRIVATE,
+                    "The table " + table
+                            + " is in an embedded H2 database, so instances elsewhere can't see it, and lead as well.",
+                    "Set spring.datasource.url to a database that all instances reach." + ChangeAdvice.BEFORE_A_MOVE));
+        }
+        if (delaysWrites(session) && !mayFlush(session)) {
+            hazards.add(new Hazard(
+                    Hazard.Kind.LOSES_IN_CRASH,
+                    "H2 delays its writes, so a kill can lose acknowledged commits, and this user may not force them.",
+                    "Give this user admin rights."));
+        }
+        return hazards;
+    }
+
+    private static boolean isOnServer(SqlSession session) throws SQLException {
+        String url = String.valueOf(session.connection().getMetaData().getURL());
+        return url.startsWith("jdbc:h2:tcp:") || url.startsWith("jdbc:h2:ssl:");
     }
 
     /** The connection's URL omits {@code AUTO_SERVER}, but H2 writes that server's address into the lock file. */

@@ -1,5 +1,6 @@
 package io.leasehold.internal.sql;
 
+import io.leasehold.internal.Hazard;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -87,6 +88,28 @@ class MysqlDialect extends Dialect {
         String setting = "innodb_flush_log_at_trx_commit";
         // MariaDB's 3 is as durable as 1.
         warnOfLoss(session, setting, "select @@global." + setting, Set.of("0", "2"), "1");
+    }
+
+    @Override
+    public List<Hazard> hazards(SqlSession session, String table) throws SQLException {
+        int dot = table.indexOf('.');
+        try (PreparedStatement statement = session.prepare("""
+                select t.engine from information_schema.tables t join information_schema.engines e on e.engine = t.engine
+                where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and e.transactions = 'NO'
+                """)) {
+            statement.setString(1, table.substring(dot + 1));
+            statement.setString(2, table.substring(0, Math.max(0, dot)));
+            try (ResultSet row = statement.executeQuery()) {
+                return row.next()
+                        ? List.of(new Hazard(
+                                Hazard.Kind.UNSAFE,
+                                "The table " + table + " has the engine " + row.getString(1)
+                                        + ", which has no transactions. A"
+                                        + " checkpoint can pass rows that were rolled back, and a crash can lose the lease.",
+                                "Run: alter table " + table + " engine = InnoDB"))
+                        : List.of();
+            }
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.internal.telemetry;
 
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.NetworkErrors;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStoreException;
@@ -11,8 +12,17 @@ public final class Failures {
 
     /** The message of a store's exception, or the class and message of any other. Includes a wrapped network error. */
     public static String describe(Throwable failure) {
-        boolean fromStore = failure instanceof StateStoreException || failure instanceof LeaseStoreException;
-        return NetworkErrors.addTo(fromStore ? String.valueOf(failure.getMessage()) : failure.toString(), failure);
+        return NetworkErrors.addTo(
+                isFromStore(failure) ? String.valueOf(failure.getMessage()) : failure.toString(), failure);
+    }
+
+    /** For endpoints and health: like {@link #describe} for a store's exception, and only the class of any other. */
+    public static String describeWithoutSecrets(Throwable failure) {
+        return isFromStore(failure) ? describe(failure) : Causes.rootType(failure);
+    }
+
+    private static boolean isFromStore(Throwable failure) {
+        return failure instanceof StateStoreException || failure instanceof LeaseStoreException;
     }
 
     /** A store in another language can throw a checked exception that it doesn't declare. */

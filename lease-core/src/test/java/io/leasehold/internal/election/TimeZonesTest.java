@@ -83,21 +83,4 @@ class TimeZonesTest {
             assertThat(standby.contender.lease().epoch()).isEqualTo(2);
         }
     }
-
-    @ParameterizedTest
-    @CsvSource({"Europe/Berlin, UTC", "UTC, Europe/Berlin"})
-    void aNewProcessTakesALeaseAtOnceOnlyIfItExpiredLongAgo(String leadersZone, String newZone) {
-        try (ZonedProcess leader = new ZonedProcess("leader", leadersZone);
-                ZonedProcess early = new ZonedProcess("early", newZone);
-                ZonedProcess late = new ZonedProcess("late", newZone)) {
-            assertThat(leader.leads()).isTrue();
-            for (int second = 0; second < 2 * TTL.toSeconds(); second++) {
-                clock.advance(SECOND);
-                assertThat(leader.leads()).isTrue();
-            }
-            assertThat(early.leads()).isFalse();
-            clock.advance(TTL.plus(settings.maxClockSkew()).plus(SECOND));
-            assertThat(late.leads()).isTrue();
-        }
-    }
 }

@@ -39,7 +39,7 @@ class FailingWorkTest {
         assertThat(broken.attempts).isEqualTo(3 * broken.rebalancer.problems().size());
         assertThat(broken.rebalancer.problems()).hasSizeBetween(21, 22).allSatisfy(problem -> {
             assertThat(problem.kind()).isEqualTo(Kind.BEGIN_FAILS);
-            assertThat(problem.description()).contains("can't begin");
+            assertThat(problem.description()).endsWith("IllegalStateException").doesNotContain("can't begin");
         });
     }
 

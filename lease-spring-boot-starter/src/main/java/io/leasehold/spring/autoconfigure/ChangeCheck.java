@@ -4,7 +4,6 @@ import io.leasehold.LeaseSettings;
 import io.leasehold.internal.ChangeAdvice;
 import io.leasehold.internal.CheckWarnings;
 import io.leasehold.internal.json.LeaseContents;
-import io.leasehold.internal.partition.member.MemberState;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
@@ -24,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects at startup that an earlier configuration kept a lease or its state elsewhere. It fails the start only while
- * an instance with that configuration is working, and otherwise warns. It changes no record.
+ * Detects at startup that an earlier configuration kept a lease or its state elsewhere. It fails the start while an
+ * instance with that configuration is working. {@link FormerStates} looks for the checkpoints. It changes no record.
  *
  * @param defaultName the lease's name without {@code lease.leases}
  * @param isTest whether to warn only, because Spring can keep the contexts of other tests running
@@ -67,8 +66,6 @@ record ChangeCheck(
                                 + " wait for a ttl." + ChangeAdvice.BEFORE_A_MOVE);
             } else if (former.holder != null) {
                 warnOfConflict(name, former);
-            } else if (isNew) {
-                warnOfEmptyState(name, former);
             }
         }
         // A profile with other work and its own leases inherits the default name too, so this is only a warning.
@@ -105,7 +102,12 @@ record ChangeCheck(
 
     /** False for the members of {@code lease.spread}, and for an instance that takes no part in an election. */
     boolean appliesTo(LeaseSettings settings) {
-        return properties.candidate() && properties.store() != Store.NONE && isConfigured(configuredName(settings));
+        return properties.candidate() && properties.store() != Store.NONE && isConfigured(settings);
+    }
+
+    /** False for the members of {@code lease.spread}. */
+    boolean isConfigured(LeaseSettings settings) {
+        return isConfigured(configuredName(settings));
     }
 
     private boolean isConfigured(String name) {
@@ -233,9 +235,7 @@ record ChangeCheck(
     private int partitionsOf(LeaseSettings member) {
         return states.get()
                 .findStateStore(member)
-                .map(state -> state.snapshot().get(MemberState.COUNT))
-                .filter(count -> count.matches("[0-9]{1,9}"))
-                .map(Integer::valueOf)
+                .map(FormerStates::partitionsIn)
                 .orElse(0);
     }
 

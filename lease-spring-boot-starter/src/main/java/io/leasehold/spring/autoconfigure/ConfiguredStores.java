@@ -1,21 +1,23 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.Hazard;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.Deployment;
 import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -24,11 +26,17 @@ import org.springframework.util.StringUtils;
 
 /** Creates the stores of a lease and of its state with the factories that the properties select. */
 final class ConfiguredStores implements LeaseStores {
+    interface StateCheck {
+        void run(StateStore state) throws LeaseStoreException;
+    }
+
     private final LeaseProperties properties;
     private final Map<String, StoreFactory> factories = new HashMap<>();
     private final boolean isChosen;
     private final boolean isTest;
     private final StoreAdvice advice;
+    private final Deployment deployment;
+    private final NewLeaseCheck newLeases;
     private final @Nullable String defaultName;
     private final List<Check> changeChecks = new CopyOnWriteArrayList<>();
 
@@ -42,10 +50,13 @@ final class ConfiguredStores implements LeaseStores {
             Environment environment,
             Stream<StoreFactory> factories,
             StoreAdvice advice,
+            Deployment deployment,
             boolean isTest) {
         this.isTest = isTest;
         this.properties = properties;
         this.advice = advice;
+        this.deployment = deployment;
+        this.newLeases = new NewLeaseCheck(properties, environment, deployment);
         this.defaultName = LeaseSpec.single(properties, environment).name();
         this.isChosen = Binder.get(environment).bind("lease.store", Store.class).isBound()
                 || StringUtils.hasText(properties.file().path())
@@ -56,11 +67,17 @@ final class ConfiguredStores implements LeaseStores {
 
     @Override
     public LeaseStore leaseStore(LeaseSettings settings) {
-        LeaseStore lease = leaseFactory().leaseStore(settings);
+        StoreFactory factory = leaseFactory();
         ChangeCheck changes = changeCheck();
+        if (changes.isConfigured(settings)) {
+            // Comes first, so that a refused lease in files leaves no directory.
+            schedule(settings, () -> newLeases.run(settings, factory, this::stateFactory));
+        }
+        LeaseStore lease = factory.leaseStore(settings);
+        schedule(settings, () -> Hazard.of(lease).forEach(deployment::requireOneLeader));
         if (changes.appliesTo(settings)) {
             checkedLeases.put(settings.name(), lease);
-            schedule(() -> changes.checkLease(settings, lease));
+            schedule(settings, () -> changes.checkLease(settings, lease));
         }
         return lease;
     }
@@ -71,18 +88,18 @@ final class ConfiguredStores implements LeaseStores {
         states.put(settings.name(), state);
         LeaseStore lease = checkedLeases.get(settings.name());
         if (lease != null) {
-            schedule(() -> changeCheck().checkState(settings, lease, state));
+            schedule(settings, () -> changeCheck().checkState(settings, lease, state));
         }
         return state;
     }
 
     /** Adds a startup check of a state, unless the application defines that store as a bean. */
-    void checkState(String lease, Consumer<StateStore> check) {
+    void checkState(String lease, StateCheck check) {
         StateStore state = states.get(lease);
         if (state != null) {
-            Check ofState = () -> check.accept(state);
+            Check ofState = () -> check.run(state);
             changeChecks.add(ofState);
-            stateFactory().scheduleCheck(ofState);
+            stateFactory().scheduleCheck(lease, ofState);
         }
     }
 
@@ -91,13 +108,26 @@ final class ConfiguredStores implements LeaseStores {
         return stateFactory().findStateStore(settings);
     }
 
-    private void schedule(Check check) {
-        changeChecks.add(check);
-        checkingFactory().scheduleCheck(check);
+    List<Hazard> hazardsOfState(LeaseSettings settings, StateStore state) throws LeaseStoreException {
+        return stateFactory().hazardsOfState(settings, state);
     }
 
-    void repeatOpenChecks() {
-        factories.values().forEach(StoreFactory::repeatOpenChecks);
+    /** The factories of the file store and of the configured servers. */
+    Collection<StoreFactory> factories() {
+        return factories.values();
+    }
+
+    Deployment deployment() {
+        return deployment;
+    }
+
+    private void schedule(LeaseSettings lease, Check check) {
+        changeChecks.add(check);
+        checkingFactory().scheduleCheck(lease.name(), check);
+    }
+
+    boolean passesChecks(String lease) {
+        return factories.values().stream().allMatch(factory -> factory.passesChecks(lease));
     }
 
     /** For {@code --lease.check}, which also fails if these checks have no result. */

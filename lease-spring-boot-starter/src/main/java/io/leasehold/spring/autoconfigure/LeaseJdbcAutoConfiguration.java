@@ -1,6 +1,7 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
+import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.spring.autoconfigure.internal.jdbc.JdbcStoreFactory;
 import io.leasehold.spring.autoconfigure.internal.jdbc.LeaseDataSources;
 import io.leasehold.spring.autoconfigure.internal.jdbc.PoolSizeWarning;
@@ -21,6 +22,7 @@ import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
@@ -54,11 +56,17 @@ final class LeaseJdbcAutoConfiguration {
     @Bean
     @DependsOnDatabaseInitialization
     @ConditionalOnMissingBean
-    JdbcStoreFactory leaseJdbcStores(LeaseJdbcProperties properties, ListableBeanFactory beans) {
+    static JdbcStoreFactory leaseJdbcStores(LeaseJdbcProperties properties, ListableBeanFactory beans) {
         return new JdbcStoreFactory(
                 LeaseDataSources.find(properties.dataSource(), beans),
                 new TableNames(properties.table(), properties.stateTable()),
                 properties.notices());
+    }
+
+    /** The stores that the application would have if its properties selected them. */
+    static ServerStoreFactory ofApplication(ApplicationContext context) {
+        return leaseJdbcStores(
+                Binder.get(context.getEnvironment()).bindOrCreate("lease.jdbc", LeaseJdbcProperties.class), context);
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -2,10 +2,12 @@ package io.leasehold.spring.autoconfigure;
 
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,6 +33,8 @@ final class PropertyKeys {
 
     /** A key that differs more has another meaning, so its value could do harm there. */
     private static final int MAX_TYPOS = 4;
+
+    private static final int LONG_KEY = "leaselisteners".length();
 
     private PropertyKeys() {}
 
@@ -110,6 +114,19 @@ final class PropertyKeys {
 
     /** The known key that was probably meant, if any. A correct key on the wrong level is preferred to a similar one. */
     static Optional<String> nearest(ConfigurationPropertyName unknown) {
+        return nearest(unknown, (key, written) -> editDistance(key, written) <= MAX_TYPOS);
+    }
+
+    /** Like {@link #nearest}, but only for a slip of the finger. A short key resembles too many other words. */
+    static Optional<String> nearMiss(ConfigurationPropertyName unknown) {
+        return nearest(unknown, (key, written) -> {
+            boolean hasSameLetters = Arrays.equals(
+                    key.chars().sorted().toArray(), written.chars().sorted().toArray());
+            return editDistance(key, written) <= (hasSameLetters || key.length() >= LONG_KEY ? 2 : 1);
+        });
+    }
+
+    private static Optional<String> nearest(ConfigurationPropertyName unknown, BiPredicate<String, String> isNear) {
         int size = unknown.getNumberOfElements();
         String written = uniform(text(unknown));
         List<String> candidates = new ArrayList<>(candidates(unknown));
@@ -129,7 +146,7 @@ final class PropertyKeys {
         }
         ToIntFunction<String> distance = key -> editDistance(uniform(key), written);
         return misplaced.or(() -> candidates.stream()
-                .filter(key -> distance.applyAsInt(key) <= MAX_TYPOS)
+                .filter(key -> isNear.test(uniform(key), written))
                 .min(Comparator.comparingInt(distance)));
     }
 

@@ -60,6 +60,27 @@ final class FencingCheck implements FencingFindings {
         return check(COMMAND_TIMEOUT).stream().map(Line::finding).toList();
     }
 
+    @Override
+    public Optional<String> methodOutside(StateStore state, List<String> users) {
+        TransactionalMethods methods = new TransactionalMethods(beans);
+        return methods.areIntercepted()
+                ? methods.ofLeader(users, qualifier -> isOutside(state, qualifier))
+                : Optional.empty();
+    }
+
+    /** @param qualifier the name of the method's manager, or an empty text */
+    private boolean isOutside(StateStore state, String qualifier) {
+        List<TransactionManager> managers = Singletons.of(TransactionManager.class, beans).existing().stream()
+                .filter(manager -> qualifier.isEmpty() || qualifier.equals(manager.name()))
+                .map(Named::bean)
+                .filter(ManagerCheck::isOfDatabase)
+                .toList();
+        return !managers.isEmpty()
+                && managers.stream()
+                        .allMatch(manager ->
+                                new ManagerCheck(fencing, List.of(state), startupTimeout).isOutside(manager));
+    }
+
     /** To be called once all singletons exist. Creates no bean that is lazy. */
     void log() {
         check(startupTimeout)

@@ -4,6 +4,7 @@ import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.transaction.FencingFindings.Finding;
 import io.leasehold.spring.internal.transaction.FencingFindings.Result;
+import io.leasehold.spring.internal.transaction.HikariPools;
 import io.leasehold.state.StateStore;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -71,6 +72,27 @@ final class ManagerCheck {
         return new Finding(result(), "Transactions of the leader: " + text + " (transaction manager '" + name + "')");
     }
 
+    /** Whether the manager's transactions could include a state in their database. */
+    static boolean isOfDatabase(TransactionManager manager) {
+        return MongoSessions.isManager(manager)
+                || manager instanceof JtaTransactionManager
+                || dataSourceOf(manager) != null;
+    }
+
+    /** Whether the state is known to be outside the manager's database. */
+    boolean isOutside(TransactionManager manager) {
+        check(manager);
+        return verdict.has(NotFenced.NO_DATABASE)
+                || verdict.has(NotFenced.OTHER_DATABASE)
+                || verdict.has(NotFenced.OTHER_CLIENT);
+    }
+
+    /** The managers for JDBC, JPA and Hibernate have this property, but no common type. */
+    private static @Nullable Object dataSourceOf(TransactionManager manager) {
+        BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
+        return properties.isReadableProperty("dataSource") ? properties.getPropertyValue("dataSource") : null;
+    }
+
     private void check(@Nullable TransactionManager manager) {
         if (stores.isEmpty() || (manager == null && stores.stream().noneMatch(StateStore::isTransactional))) {
             record(NotFenced.NO_DATABASE);
@@ -106,9 +128,7 @@ final class ManagerCheck {
     }
 
     private void checkJdbc(TransactionManager manager, StateStore store) {
-        // The managers for JDBC, JPA and Hibernate have this property, but no common type.
-        BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
-        Object used = properties.isReadableProperty("dataSource") ? properties.getPropertyValue("dataSource") : null;
+        Object used = dataSourceOf(manager);
         if (store.transactionalDataSource() == null) {
             record(NotFenced.NO_DATABASE);
         } else if (!(manager instanceof AbstractPlatformTransactionManager platform)
@@ -140,7 +160,10 @@ final class ManagerCheck {
     /** Runs an empty transaction. */
     private void probe(PlatformTransactionManager manager, StateStore store) {
         new TransactionTemplate(manager).executeWithoutResult(status -> {
-            status.setRollbackOnly();
+            // A rollback would undo the schema that such a pool has set.
+            if (!(dataSourceOf(manager) instanceof DataSource pool) || HikariPools.uncommittedSchema(pool) == null) {
+                status.setRollbackOnly();
+            }
             Object transaction = status instanceof DefaultTransactionStatus known ? known.getTransaction() : null;
             DataSource database = store.transactionalDataSource();
             boolean isFenced = fencing.connection(transaction, database, store::isReachedBy) != null;

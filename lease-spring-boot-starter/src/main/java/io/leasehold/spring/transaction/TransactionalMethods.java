@@ -5,8 +5,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -67,6 +69,20 @@ final class TransactionalMethods {
                 .flatMap(name -> methodsOf(name).stream())
                 .min(Comparator.comparing(method -> !method.isLeaderOnly()))
                 .map(BeanMethod::describe);
+    }
+
+    /** Names a writing {@code @LeaderOnly} method of these beans whose qualifier matches. It is empty by default. */
+    Optional<String> ofLeader(List<String> names, Predicate<String> qualifier) {
+        return names.stream()
+                .flatMap(name -> methodsOf(name).stream())
+                .filter(method -> method.isLeaderOnly() && qualifier.test(qualifierOf(method)))
+                .findFirst()
+                .map(BeanMethod::describe);
+    }
+
+    private String qualifierOf(BeanMethod method) {
+        TransactionAttribute attribute = annotations.getTransactionAttribute(method.method(), method.type());
+        return Objects.requireNonNullElse(attribute == null ? null : attribute.getQualifier(), "");
     }
 
     private List<BeanMethod> methodsOf(String name) {

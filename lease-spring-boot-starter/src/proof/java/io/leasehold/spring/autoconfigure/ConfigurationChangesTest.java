@@ -50,6 +50,7 @@ class ConfigurationChangesTest {
         SAFE,
         REFUSED,
         WAITS,
+        HOLDS,
         WARNS,
         UNDETECTED
     }
@@ -93,7 +94,7 @@ class ConfigurationChangesTest {
         lead("file", "").close();
         Path marker = Path.of(instances.resolve("$DIR/orders/marker.json"));
         Path aside = Files.move(marker, marker.resolveSibling("aside"));
-        lead("file", "leases.orders=").close();
+        lead("file", "leases.orders= state.begin-empty=true").close();
         Files.move(aside, marker);
 
         var moved = instances.start("file", "leases.orders=");
@@ -129,7 +130,7 @@ class ConfigurationChangesTest {
     @Test
     void aRollbackToALeaseThatWasUsedBeforeWarns(CapturedOutput log) throws Exception {
         lead("jdbc", "").close();
-        lead("jdbc", "leases.orders.partitions=1");
+        lead("jdbc", "leases.orders.partitions=1 state.begin-empty=true");
 
         instances.start("jdbc", "");
 
@@ -161,7 +162,7 @@ class ConfigurationChangesTest {
     @Test
     void aLateCheckWarnsAlthoughThisInstanceLeads(CapturedOutput log) throws Exception {
         var moved = lead("file", "store=jdbc");
-        lead("file", "");
+        lead("file", "state.begin-empty=true");
 
         moved.getBean(ConfiguredStores.class).checkChanges();
 
@@ -199,7 +200,7 @@ class ConfigurationChangesTest {
     @CsvSource({
         "true, leases.reports=, both instances can work at once",
         "false, leases.reports=, no checkpoints are copied",
-        "false, state.store=jdbc, lacks the checkpoints"
+        "false, state.store=jdbc state.begin-empty=true, lacks the checkpoints"
     })
     void theCheckCommandWarnsWhereTheStartWould(boolean oldLeads, String change, String text, CapturedOutput log)
             throws Exception {
@@ -283,6 +284,15 @@ class ConfigurationChangesTest {
                 var next = instances.start(change.store, change.after);
                 await().until(() -> log.getAll().contains(text));
                 assertThat(states(next)).isEmpty();
+            }
+            case HOLDS -> {
+                old.close();
+                assertThatThrownBy(() -> instances.start(change.store, change.after))
+                        .hasStackTraceContaining(text);
+                assertThat(instances
+                                .start(change.store, change.after + " state.begin-empty=true")
+                                .isRunning())
+                        .isTrue();
             }
             case WARNS -> {
                 old.close();

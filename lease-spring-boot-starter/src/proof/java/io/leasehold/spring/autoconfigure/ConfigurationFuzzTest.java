@@ -70,7 +70,6 @@ class ConfigurationFuzzTest {
             "lease.renew-interval",
             "lease.drain-timeout",
             "lease.retry-delay",
-            "lease.max-clock-skew",
             "lease.listeners",
             "lease.start-attempts",
             "lease.leases",
@@ -82,7 +81,6 @@ class ConfigurationFuzzTest {
             "lease.leases.a.renew-interval",
             "lease.leases.a.drain-timeout",
             "lease.leases.a.retry-delay",
-            "lease.leases.a.max-clock-skew",
             "lease.leases.a.listeners",
             "lease.leases.a.start-attempts",
             "lease.leases[#].ttl");

@@ -59,6 +59,9 @@ final class ConfiguredInstances implements AutoCloseable {
     /** @param properties separated by blanks, and without the prefix {@code lease.} */
     ConfigurableApplicationContext start(String store, String properties) throws Exception {
         String all = resolve("store=" + store + " " + connect(store) + " " + properties);
+        if (!all.contains("spring.application.name=")) {
+            all = "name=orders " + all;
+        }
         if (all.contains("store=jdbc")) {
             connectToDatabase("first");
         }

@@ -52,7 +52,6 @@ class FailureAnalysisTest {
         "lease.step-down-timeout, 300",
         "lease.retry-delay, 0s",
         "lease.retry-delay, 6s",
-        "lease.max-clock-skew, -1s",
     })
     void aDurationThatBreaksARuleIsNamedAsItWasWritten(String property, String value, CapturedOutput output) {
         refuse("lease.name=orders", "lease.file.path=" + directory.resolve("lease"), property + "=" + value);

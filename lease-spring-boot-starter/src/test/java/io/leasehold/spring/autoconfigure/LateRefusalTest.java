@@ -136,14 +136,19 @@ class LateRefusalTest {
     }
 
     @Test
-    void aCheckWithoutAResultDoesNotStopTheWork() {
+    void theLeaseIsClaimedOnlyAfterItsCheckHasPassed() {
         runner().run(context -> {
             AvailabilityChangeEvent.publish(context, ACCEPTING_TRAFFIC);
+            LeaderLease lease = context.getBean(LeaderLease.class);
 
             server = Server.UNDECIDED;
 
-            await().until(context.getBean(LeaderLease.class)::isHeld);
+            await().until(() -> lease.status().toString().contains("haven't passed yet"));
+            assertThat(lease.status().epoch()).isZero();
             assertThat(readiness(context)).isEqualTo(ACCEPTING_TRAFFIC);
+
+            server = Server.HEALTHY;
+            await().until(lease::isHeld);
         });
     }
 

@@ -74,7 +74,6 @@ class LeaseAutoConfigurationTest {
                         "lease.drain-timeout=4s",
                         "lease.step-down-timeout=7m",
                         "lease.retry-delay=300ms",
-                        "lease.max-clock-skew=2m",
                         "lease.state.path=" + directory.resolve("elsewhere"))
                 .run(context -> {
                     LeaderLease lease = context.getBean(LeaderLease.class);
@@ -87,7 +86,6 @@ class LeaseAutoConfigurationTest {
                                     Duration.ofSeconds(2),
                                     Duration.ofSeconds(4),
                                     Duration.ofMillis(300),
-                                    Duration.ofMinutes(2),
                                     Duration.ofMinutes(7)));
                     assertThat(lease.status().holder()).startsWith("replica-a-");
                     await().until(lease::isHeld);

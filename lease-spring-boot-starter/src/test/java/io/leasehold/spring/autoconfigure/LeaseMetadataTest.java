@@ -54,8 +54,8 @@ class LeaseMetadataTest {
     @Test
     void everyDurationIsOne() {
         assertThat(properties)
-                .filteredOn(property -> name(property).matches(".*(ttl|interval|timeout|delay|skew)"))
-                .hasSize(7)
+                .filteredOn(property -> name(property).matches(".*(ttl|interval|timeout|delay)"))
+                .hasSize(6)
                 .allSatisfy(property -> assertThat(property).containsEntry("type", "java.time.Duration"));
     }
 

@@ -133,17 +133,14 @@ class MovedServiceTest {
     }
 
     @Test
-    void anUnreleasedCopyDoesNotFailAStartWithAnotherStore(CapturedOutput log) throws IOException {
+    void anUnreleasedCopyDoesNotFailAStartWithAnotherStore() throws IOException {
         commit("41", "file.path=~/old");
         service.copy("old", "new");
         setReleased("new/term-1.json", false);
 
         inDatabase("new", PartitionedApplication.newDatabase())
                 .withPropertyValues("lease.store=jdbc")
-                .run(context -> {
-                    assertThat(lead(context).entries()).isEmpty();
-                    await().until(() -> log.getAll().contains("no checkpoints are copied from"));
-                });
+                .run(context -> assertThat(lead(context).entries()).isEmpty());
     }
 
     private void setReleased(String file, boolean released) throws IOException {

@@ -60,7 +60,7 @@ class PropertySpellingTest {
     private static List<String> warnings(CapturedOutput output) {
         return output.getAll()
                 .lines()
-                .filter(line -> line.contains("PropertyWarnings"))
+                .filter(line -> line.contains("PropertyWarnings") || line.contains("NewLeaseCheck"))
                 .toList();
     }
 
@@ -166,7 +166,7 @@ class PropertySpellingTest {
     void validSpellingsAreNotReported(CapturedOutput output) {
         runner(
                         "lease.renewInterval=1m",
-                        "lease.max_clock_skew=1m",
+                        "lease.step_down_timeout=1h",
                         "LEASE_DRAIN_TIMEOUT=1s",
                         "LEASE_RETRYDELAY=1s",
                         "lease.jdbc.table=unused",
@@ -218,8 +218,7 @@ class PropertySpellingTest {
     @CsvSource({
         "lease.file.path, 'a ', whitespace",
         "lease.state.path, ${NOT_SET}, placeholder",
-        "lease.leases.x.file.path, 'a ', whitespace",
-        "lease.redis.key-prefix, 'a ', whitespace"
+        "lease.leases.x.file.path, 'a ', whitespace"
     })
     void aSuspiciousLocationIsReported(String key, String end, String cause, CapturedOutput output) {
         runner("lease.file.path=" + directory.resolve("lease"), key + "=" + directory.resolve(end))

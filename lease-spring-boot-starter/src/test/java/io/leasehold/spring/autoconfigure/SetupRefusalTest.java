@@ -75,7 +75,7 @@ class SetupRefusalTest {
         assertThat(refusalOf(runner(
                         "lease.ttl=30",
                         "lease.renew-interval=5",
-                        "lease.max-clock-skew=soon",
+                        "lease.retry-delay=soon",
                         "lease.on-listener-stop=ignore",
                         "lease.start-attempts=0",
                         "lease.stuck-after=0",
@@ -84,7 +84,7 @@ class SetupRefusalTest {
                         "7 problems",
                         "lease.ttl, set to '30'",
                         "lease.renew-interval, set to '5'",
-                        "lease.max-clock-skew, set to 'soon'",
+                        "lease.retry-delay, set to 'soon'",
                         "lease.on-listener-stop, set to 'ignore'",
                         "lease.start-attempts is 0",
                         "lease.stuck-after, set to '0'",

@@ -185,7 +185,8 @@ class PartitionEndpointTest {
         };
         try (PartitionedApplication application = PartitionedApplication.start(database, work, WEB)) {
             await().untilAsserted(() -> assertThat(application.get("/lease").body())
-                    .contains("{\"kind\":\"begin_fails\",\"count\":2,\"partitions\":[0,1]", "The feed is closed"));
+                    .contains("{\"kind\":\"begin_fails\",\"count\":2,\"partitions\":[0,1]", "IllegalStateException")
+                    .doesNotContain("The feed is closed"));
         }
     }
 }

@@ -241,7 +241,8 @@ class LeaseHealthTest {
             assertThat(health(holder).getDetails())
                     .extractingByKey("reason")
                     .asString()
-                    .contains("container", "the queue is missing");
+                    .contains("container", "IllegalStateException")
+                    .doesNotContain("the queue is missing");
         }
     }
 

@@ -76,7 +76,7 @@ class PartitionsHealthTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"end_fails, The feed is closed", "end_hangs, thread dump"})
+    @CsvSource({"end_fails, IllegalStateException", "end_hangs, thread dump"})
     void workThatDoesNotStopIsDown(String kind, String description) {
         work.onEnd = kind.equals("end_fails") ? partition -> fail() : partition -> work.hang();
         try (PartitionedApplication application = start(IMPATIENT)) {

@@ -40,7 +40,7 @@ final class OutageApplication implements AutoCloseable {
     OutageApplication(ApplicationContextInitializer<GenericApplicationContext> beans, String... properties) {
         context = new SpringApplicationBuilder(MeteredApplication.Configured.class)
                 .properties(
-                        "spring.application.name=orders",
+                        "lease.name=orders",
                         // Longer than all polls of a test can move the clock.
                         "lease.ttl=20d",
                         "lease.drain-timeout=10s",

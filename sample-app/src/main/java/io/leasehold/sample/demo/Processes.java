@@ -173,6 +173,7 @@ final class Processes {
         }
         if (replica || reader || onFiles) {
             command.add("--lease.holder-id=" + name);
+            command.add("--lease.single-host=true");
             command.add("--lease.ttl=" + options.ttl().toMillis() + "ms");
         }
         return command;

@@ -236,7 +236,7 @@ public final class PartitionRunner {
             if (partition.endFailure() == null) {
                 LOG.warn("{}: the work can't be stopped; retrying", partition, e);
             }
-            partition.endFailed(Failures.describe(e));
+            partition.endFailed(Failures.describeWithoutSecrets(e));
         } finally {
             partition.advance(Stage.ENDING, Stage.RUNNING);
         }

@@ -1,7 +1,7 @@
 package io.leasehold.internal.partition.work;
 
 import static io.leasehold.internal.partition.member.PartitionContext.LOG;
-import static io.leasehold.internal.telemetry.Failures.describe;
+import static io.leasehold.internal.telemetry.Failures.describeWithoutSecrets;
 
 import io.leasehold.internal.partition.member.PartitionContext;
 import io.leasehold.partition.PartitionProblem;
@@ -51,8 +51,9 @@ public final class StartFailures {
         int attempts = before == null ? 1 : before.attempts + 1;
         boolean lost = cause instanceof PartitionRecord.LostException;
         Kind kind = lost ? Kind.CHECKPOINTS_LOST : Kind.BEGIN_FAILS;
-        String description =
-                lost ? PartitionRecord.LOST : "The work can't be started here" + HANDED_ON + " " + describe(cause);
+        String description = lost
+                ? PartitionRecord.LOST
+                : "The work can't be started here" + HANDED_ON + " " + describeWithoutSecrets(cause);
         failures.put(partition.number(), new Failure(attempts, nowNs, kind, description));
         if (attempts == ATTEMPTS) {
             refusedAtNs = nowNs;

@@ -3,10 +3,12 @@ package io.leasehold.spring.autoconfigure.internal;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.autoconfigure.internal.StartupChecks.Check;
+import io.leasehold.spring.autoconfigure.internal.StartupChecks.OfLease;
 import io.leasehold.spring.internal.setup.LateRefusals;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +49,9 @@ public abstract class ServerStoreFactory
 
     protected abstract StateStore newStateStore(LeaseSettings settings);
 
+    /** A further startup check of a lease's or a state's store. */
+    protected void checkPlace(LeaseSettings settings, boolean ofState) throws LeaseStoreException {}
+
     /** Releases the connections that the stores own. The stores must remain usable. */
     protected void suspend() {}
 
@@ -56,14 +61,16 @@ public abstract class ServerStoreFactory
     @Override
     public final LeaseStore leaseStore(LeaseSettings settings) {
         LeaseStore store = newLeaseStore(settings);
-        schedule(store::check, checks);
+        schedule(new OfLease(settings.name(), store::check), checks);
+        scheduleCheck(settings.name(), () -> checkPlace(settings, false));
         return store;
     }
 
     @Override
     public final StateStore stateStore(LeaseSettings settings) {
         StateStore store = newStateStore(settings);
-        schedule(store::check, checks);
+        schedule(new OfLease(settings.name(), store::check), checks);
+        scheduleCheck(settings.name(), () -> checkPlace(settings, true));
         return store;
     }
 
@@ -90,8 +97,8 @@ public abstract class ServerStoreFactory
     }
 
     @Override
-    public final void scheduleCheck(Check check) {
-        schedule(check, laterChecks);
+    public final void scheduleCheck(String lease, Check check) {
+        schedule(new OfLease(lease, check), laterChecks);
     }
 
     /** Defers the check until all singletons exist. The check of a store that is created later runs at once. */
@@ -114,8 +121,8 @@ public abstract class ServerStoreFactory
     }
 
     @Override
-    public final void repeatOpenChecks() {
-        startupChecks().repeatBeforeClaim();
+    public final boolean passesChecks(String lease) {
+        return startupChecks().repeatBeforeClaim(lease);
     }
 
     @Override
@@ -167,6 +174,9 @@ public abstract class ServerStoreFactory
 
     @Override
     public void destroy() {
-        startupChecks().close();
+        // A factory that only looks for a former state is no bean.
+        if (startupChecks != null) {
+            startupChecks.close();
+        }
     }
 }

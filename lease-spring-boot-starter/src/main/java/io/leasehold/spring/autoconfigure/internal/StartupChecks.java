@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.internal.BoundedCall;
 import io.leasehold.internal.FailureLogThrottle;
+import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.internal.setup.LateRefusals;
 import io.leasehold.spring.internal.setup.SetupProblems;
@@ -25,14 +26,28 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the stores of one server. A misconfigured store fails the start. A check without a result, such as one that
- * times out, is repeated in the background and before each claim, until it passes. Its refusals go to
- * {@link LateRefusals} meanwhile. Thread-safe.
+ * times out, is repeated in the background and before each claim, until it passes. Its lease isn't claimed
+ * meanwhile, and its refusals go to {@link LateRefusals}. Thread-safe.
  */
 public final class StartupChecks {
 
     /** Throws a {@link LeaseConfigurationException} to refuse the store. */
     public interface Check {
         void run() throws LeaseStoreException;
+    }
+
+    /** A check that has to pass before one lease is claimed, or any member if that lease is the first member. */
+    record OfLease(String lease, Check check) implements Check {
+        @Override
+        public void run() throws LeaseStoreException {
+            check.run();
+        }
+
+        boolean concerns(String claimed) {
+            return lease.equals(claimed)
+                    || (MemberNames.isFirst(lease)
+                            && MemberNames.number(lease, claimed).isPresent());
+        }
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
@@ -94,11 +109,17 @@ public final class StartupChecks {
 
     private record Refusal(Check check, LeaseConfigurationException problem) {}
 
-    /** To be called when the store has answered a read. Costs nothing once all checks have passed. */
-    void repeatBeforeClaim() {
-        if (!pending.isEmpty()) {
+    /** Returns whether the lease's checks have passed. To be called when the store has answered a read. */
+    boolean repeatBeforeClaim(String lease) {
+        if (isPending(lease)) {
             withinTimeout(this::repeat);
         }
+        return !isPending(lease);
+    }
+
+    /** The damaged record of one lease must not stop the work of the others. */
+    private boolean isPending(String lease) {
+        return pending.stream().anyMatch(check -> !(check instanceof OfLease own) || own.concerns(lease));
     }
 
     private void withinTimeout(Runnable checks) {

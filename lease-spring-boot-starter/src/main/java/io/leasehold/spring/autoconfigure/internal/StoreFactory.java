@@ -1,10 +1,12 @@
 package io.leasehold.spring.autoconfigure.internal;
 
 import io.leasehold.LeaseSettings;
+import io.leasehold.internal.Hazard;
 import io.leasehold.state.StateStore;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
@@ -42,8 +44,13 @@ public interface StoreFactory {
         return Optional.of(furtherStateStore(settings));
     }
 
-    /** Runs a check at startup, after those of the stores, which explain a missing table or permission. */
-    default void scheduleCheck(StartupChecks.Check check) {
+    /** The hazards of a state that this factory has created. */
+    default List<Hazard> hazardsOfState(LeaseSettings settings, StateStore state) throws LeaseStoreException {
+        return Hazard.of(state);
+    }
+
+    /** Runs a lease's check at startup, after those of the stores, which explain a missing table or permission. */
+    default void scheduleCheck(String lease, StartupChecks.Check check) {
         try {
             check.run();
         } catch (LeaseStoreException | StateStoreException e) {
@@ -52,6 +59,12 @@ public interface StoreFactory {
         }
     }
 
-    /** Repeats the startup checks that haven't passed yet, and waits for them for a limited time. */
-    default void repeatOpenChecks() {}
+    /**
+     * Repeats the startup checks that haven't passed yet, and waits for them for a limited time.
+     *
+     * @return whether all checks of the lease have passed
+     */
+    default boolean passesChecks(String lease) {
+        return true;
+    }
 }

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.container;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
@@ -254,7 +255,8 @@ final class ContainerSupervisor {
             started.complete(null);
         } else {
             Throwable cause = thrown.getCause() == null ? thrown : thrown.getCause();
-            failed(cause.toString(), cause);
+            // The message may quote a password, and the endpoints show this text.
+            failed(Causes.rootType(cause), cause);
         }
     }
 

@@ -17,11 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
-import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.support.DefaultLifecycleProcessor;
-import org.springframework.core.SpringProperties;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
@@ -172,13 +169,14 @@ final class ScheduledMethods {
         }
     }
 
-    /** A context that no {@code SpringApplication} has started is usually that of a test. */
     private boolean mayLeadInProduction() {
-        return hasBean(ApplicationArguments.class)
-                && !TestDetection.isTest(beans)
-                && SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME) == null
+        return TestDetection.isProduction(beans)
                 && Candidacy.isCandidate(
                         beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class));
+    }
+
+    boolean hasCatchUp() {
+        return !catchUps.isEmpty();
     }
 
     private boolean hasBean(Class<?> type) {

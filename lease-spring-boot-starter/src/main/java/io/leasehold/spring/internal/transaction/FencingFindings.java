@@ -1,6 +1,8 @@
 package io.leasehold.spring.internal.transaction;
 
+import io.leasehold.state.StateStore;
 import java.util.List;
+import java.util.Optional;
 
 /** The findings about the application's transactions, for the startup log and {@code --lease.check}. */
 public interface FencingFindings {
@@ -17,4 +19,7 @@ public interface FencingFindings {
 
     /** Tries each transaction manager, which may wait a few seconds for its database. */
     List<Finding> find();
+
+    /** Names a {@code @LeaderOnly} method of these beans whose database transaction can't include the state. */
+    Optional<String> methodOutside(StateStore state, List<String> beans);
 }

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.transaction;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,20 @@ public final class HikariPools {
                 .matcher(driver + pool.getDataSourceProperties())
                 .find();
         return isPostgres && !commits && !isDefault ? pool.getSchema() : null;
+    }
+
+    /** The statement that the pool runs on each new connection. Empty if there is none, and for another pool. */
+    public static String initSql(DataSource dataSource) {
+        HikariDataSource pool = unwrap(dataSource);
+        return pool == null ? "" : Objects.requireNonNullElse(pool.getConnectionInitSql(), "");
+    }
+
+    /** Does nothing if the pool has started, because its settings are sealed then. */
+    public static void setInitSql(DataSource dataSource, String sql) {
+        HikariDataSource pool = unwrap(dataSource);
+        if (pool != null && pool.getHikariPoolMXBean() == null) {
+            pool.setConnectionInitSql(sql);
+        }
     }
 
     private static @Nullable HikariDataSource unwrap(DataSource dataSource) {

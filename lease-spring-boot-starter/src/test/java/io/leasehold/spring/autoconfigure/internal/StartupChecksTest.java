@@ -156,9 +156,19 @@ class StartupChecksTest {
         run(checks, List.of(this::failTwice));
 
         for (int i = 0; i < 5; i++) {
-            checks.repeatBeforeClaim();
+            assertThat(checks.repeatBeforeClaim("orders")).isEqualTo(i > 0);
         }
 
         assertThat(attempts).hasValue(3);
+    }
+
+    @Test
+    void aCheckWithoutAResultHoldsBackOnlyItsLeaseAndItsMembers() {
+        run(checks, List.of(new StartupChecks.OfLease("feeds-0", () -> {
+            throw new LeaseStoreException("The record is damaged");
+        })));
+
+        assertThat(List.of("feeds-0", "feeds-3")).noneMatch(checks::repeatBeforeClaim);
+        assertThat(List.of("feeds", "orders")).allMatch(checks::repeatBeforeClaim);
     }
 }

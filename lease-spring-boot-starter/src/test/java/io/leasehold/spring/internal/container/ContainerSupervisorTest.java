@@ -235,7 +235,7 @@ class ContainerSupervisorTest {
         pollAfter(1000);
         pollAfter(1);
 
-        assertThat(group.status().startFailure()).contains("attempt 2 of 3", "no such topic");
+        assertThat(group.status().startFailure()).contains("attempt 2 of 3", "IllegalStateException");
         assertThat(container.isRunning()).isFalse();
     }
 

@@ -63,7 +63,7 @@ class StartRetryTest {
             assertThat(broken.isRunning()).isFalse();
             // The offer waits for the other container's start.
             assertThat(Collections.frequency(broken.calls(), "start")).isGreaterThanOrEqualTo(5);
-            assertThat(replica.listeners().startFailure()).contains("Listener broken failed", "no such topic");
+            assertThat(replica.listeners().startFailure()).contains("Listener broken failed", "IllegalStateException");
             assertThat(replica.events().published().get(1))
                     .isInstanceOfSatisfying(
                             LeadershipLost.class,

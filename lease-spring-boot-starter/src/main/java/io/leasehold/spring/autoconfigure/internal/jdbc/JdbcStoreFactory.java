@@ -5,6 +5,7 @@ import io.leasehold.jdbc.JdbcStores;
 import io.leasehold.spring.autoconfigure.internal.ServerStoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
+import io.leasehold.store.LeaseStoreException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -22,12 +23,6 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
         this.notices = notices;
         this.dataSource = dataSource;
         this.leakDetection = new LeakDetectionWarning(dataSource);
-        // Warns before a missing table can fail the start.
-        PoolSchemaWarning.check(dataSource);
-    }
-
-    boolean uses(DataSource pool) {
-        return dataSource.equals(pool);
     }
 
     @Override
@@ -45,6 +40,11 @@ public final class JdbcStoreFactory extends ServerStoreFactory {
     @Override
     protected StateStore newStateStore(LeaseSettings settings) {
         return stores(settings).state(settings.name());
+    }
+
+    @Override
+    protected void checkPlace(LeaseSettings settings, boolean ofState) throws LeaseStoreException {
+        PoolSchemas.requireNotHidden(dataSource, ofState ? tables.states() : tables.leases(), settings.name());
     }
 
     @Override

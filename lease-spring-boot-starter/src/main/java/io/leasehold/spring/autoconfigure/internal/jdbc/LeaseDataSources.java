@@ -15,6 +15,12 @@ public final class LeaseDataSources {
 
     /** Returns the bean that {@code lease.jdbc.data-source} names, or else the only or primary one. */
     public static DataSource find(@Nullable String name, ListableBeanFactory beans) {
+        DataSource found = lookUp(name, beans);
+        PoolSchemas.requireCommitted(found);
+        return found;
+    }
+
+    private static DataSource lookUp(@Nullable String name, ListableBeanFactory beans) {
         List<String> names = List.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class));
         if (name != null) {
             try {

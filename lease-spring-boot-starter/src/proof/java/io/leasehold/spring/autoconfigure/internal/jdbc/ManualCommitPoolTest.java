@@ -10,25 +10,18 @@ import io.leasehold.spring.transaction.Database;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
-import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
@@ -38,9 +31,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** HikariCP with {@code auto-commit=false} on PostgreSQL. */
 @NullMarked
 @Tag("servers")
-@ExtendWith(OutputCaptureExtension.class)
 class ManualCommitPoolTest {
-    private static final String WARNING = "HikariCP doesn't commit the schema";
 
     private final String url;
     private final JdbcTemplate admin;
@@ -60,48 +51,65 @@ class ManualCommitPoolTest {
     }
 
     @Test
-    void theRemedyForAnUncommittedSchemaKeepsTheLeaseInARollingUpdate(CapturedOutput log) {
+    void aPoolsSchemaGetsTheOnlyTablesAndSurvivesARollback() {
         admin.execute("create schema app");
-        // With one connection, the lease is sure to get the one that has lost its schema.
-        ApplicationContextRunner before = application()
-                .withPropertyValues(
-                        "spring.datasource.hikari.schema=app", "spring.datasource.hikari.maximum-pool-size=1");
-        ApplicationContextRunner after = before.withPropertyValues(
-                        "spring.datasource.hikari.maximum-pool-size=4",
-                        "spring.datasource.hikari.connection-init-sql=set search_path = app, public; commit",
-                        "lease.jdbc.initialize-schema=never")
-                .withConfiguration(AutoConfigurations.of(DataSourceTransactionManagerAutoConfiguration.class));
 
-        before.run(old -> {
+        inSchema().run(context -> {
+            await().until(context.getBean(LeaderLease.class)::isHeld);
+            assertSchemaSurvivesARollback(context.getBean(HikariDataSource.class));
+        });
+
+        assertThat(tables()).containsExactly("app.lease", "app.lease_state");
+    }
+
+    @Test
+    void aLeaseInPublicStaysThereInARollingUpdate() {
+        admin.execute("create schema app");
+
+        application().run(old -> {
             LeaderLease leader = old.getBean(LeaderLease.class);
             await().until(leader::isHeld);
             leader.state().commit("last", "7");
-            publishStarted(old);
-            after.run(updated -> {
+            inSchema().run(updated -> {
                 LeaderLease successor = updated.getBean(LeaderLease.class);
                 assertThat(successor.isHeld()).isFalse();
                 old.close();
                 await().until(successor::isHeld);
                 assertThat(successor.state().get("last")).contains("7");
-
-                HikariDataSource pool = updated.getBean(HikariDataSource.class);
-                pool.getHikariPoolMXBean().softEvictConnections();
-                try (Connection fresh = pool.getConnection()) {
-                    fresh.rollback();
-                    assertThat(fresh.getSchema()).isEqualTo("app");
-                }
+                assertSchemaSurvivesARollback(updated.getBean(HikariDataSource.class));
             });
         });
 
-        String untilRollback = log.getAll();
-        before.run(rolledBack -> {
-            LeaderLease leader = rolledBack.getBean(LeaderLease.class);
-            await().until(leader::isHeld);
-            assertThat(leader.state().get("last")).contains("7");
-        });
-
         assertThat(tables()).containsExactly("public.lease", "public.lease_state");
-        assertThat(untilRollback).containsOnlyOnce(WARNING);
+    }
+
+    @Test
+    void aLeaseInPublicThatThePoolsSchemaHidesIsRefused() {
+        admin.execute("create schema app");
+        inSchema().run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
+        application()
+                .withPropertyValues("lease.name=bills")
+                .run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
+
+        inSchema().run(context -> assertThat(context).hasNotFailed());
+        inSchema()
+                .withPropertyValues("lease.name=bills")
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("in the pool's schema and in public"));
+    }
+
+    private ApplicationContextRunner inSchema() {
+        return application()
+                .withPropertyValues("spring.datasource.hikari.schema=app")
+                .withConfiguration(AutoConfigurations.of(DataSourceTransactionManagerAutoConfiguration.class));
+    }
+
+    private static void assertSchemaSurvivesARollback(HikariDataSource pool) throws SQLException {
+        pool.getHikariPoolMXBean().softEvictConnections();
+        try (Connection fresh = pool.getConnection()) {
+            fresh.rollback();
+            assertThat(fresh.getSchema()).isEqualTo("app");
+        }
     }
 
     @ParameterizedTest
@@ -113,39 +121,33 @@ class ManualCommitPoolTest {
         "false, select 1; COMMIT, false, false",
         "false, select 1, true, false"
     })
-    void anotherPoolGetsTheWarningIfARollbackUndoesItsSchema(
-            boolean autoCommit,
-            @Nullable String initSql,
-            boolean isolates,
-            boolean isUndone,
-            CapturedOutput log,
-            @TempDir Path directory) {
+    void aPoolThatHasStartedIsRefusedIfARollbackUndoesItsSchema(
+            boolean autoCommit, @Nullable String initSql, boolean isolates, boolean isUndone) throws SQLException {
         admin.execute("create schema app");
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(url);
-            pool.setMaximumPoolSize(1);
             pool.setSchema("app");
             pool.setAutoCommit(autoCommit);
             pool.setConnectionInitSql(initSql);
             pool.setIsolateInternalQueries(isolates);
-            application()
-                    .withBean(HikariDataSource.class, () -> pool)
-                    .withPropertyValues("lease.store=file", "lease.file.create=true", "lease.file.path=" + directory)
-                    .run(context -> {
-                        try (Connection connection = pool.getConnection()) {
-                            connection.setAutoCommit(false);
-                            connection.rollback();
-                            assertThat(connection.getSchema()).isEqualTo(isUndone ? "public" : "app");
-                        }
-                        publishStarted(context);
-                    });
-        }
+            try (Connection connection = pool.getConnection()) {
+                connection.setAutoCommit(false);
+                connection.rollback();
+                assertThat(connection.getSchema()).isEqualTo(isUndone ? "public" : "app");
+            }
 
-        assertThat(log.getAll().contains(WARNING)).isEqualTo(isUndone);
+            application().withBean(HikariDataSource.class, () -> pool).run(context -> {
+                if (isUndone) {
+                    assertThat(context).getFailure().hasStackTraceContaining("doesn't commit the schema");
+                } else {
+                    assertThat(context).hasNotFailed();
+                }
+            });
+        }
     }
 
     @Test
-    void aSchemaThatIsTheDriversDefaultGetsNoWarning(CapturedOutput log) {
+    void aSchemaThatIsTheDriversDefaultIsUsed() {
         admin.execute("create schema app");
         application()
                 .withPropertyValues(
@@ -153,7 +155,6 @@ class ManualCommitPoolTest {
                 .run(context -> await().until(context.getBean(LeaderLease.class)::isHeld));
 
         assertThat(tables()).containsExactly("app.lease", "app.lease_state");
-        assertThat(log).doesNotContain(WARNING);
     }
 
     @Test
@@ -194,14 +195,8 @@ class ManualCommitPoolTest {
                 .withUserConfiguration(ScopedPool.class)
                 .withPropertyValues("lease.store=file", "lease.file.create=true", "lease.file.path=" + directory)
                 .run(context -> {
-                    publishStarted(context);
                     await().until(context.getBean(LeaderLease.class)::isHeld);
                 });
-    }
-
-    private static void publishStarted(AssertableApplicationContext context) {
-        context.publishEvent(new ApplicationStartedEvent(
-                new SpringApplication(), new String[0], context.getSourceApplicationContext(), Duration.ZERO));
     }
 
     private List<String> tables() {

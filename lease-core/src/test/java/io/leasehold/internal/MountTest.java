@@ -1,4 +1,4 @@
-package io.leasehold.file;
+package io.leasehold.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,8 +15,8 @@ class MountTest {
     private static final Path DIRECTORY = Path.of("/mnt/shared/orders");
     private static final String ROOT = "29 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro";
 
-    private static Mount.@Nullable Flaw flaw(String... mounts) {
-        return Objects.requireNonNull(Mount.of(DIRECTORY, List.of(mounts))).flaw();
+    private static @Nullable Hazard flaw(String... mounts) {
+        return Objects.requireNonNull(Mount.of(DIRECTORY, List.of(mounts))).hazard("It");
     }
 
     @ParameterizedTest
@@ -29,7 +29,7 @@ class MountTest {
                 "50 29 0:45 / /mnt/shared rw - nfs4 filer:/export rw,vers=4.2,hard,nocto,proto=tcp",
             })
     void anUnfitFileSystemIsKnown(String mount) {
-        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).isCertain()).isTrue();
+        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).kind()).isEqualTo(Hazard.Kind.UNSAFE);
     }
 
     @ParameterizedTest
@@ -42,8 +42,8 @@ class MountTest {
                 "50 29 8:1 /pods/1/volumes/kubernetes.io~empty-dir/data /mnt/shared rw - ext4 /dev/sda1 rw",
             })
     void aDirectoryThatNoOtherContainerSeesIsDoubtful(String mount) {
-        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).isCertain()).isFalse();
-        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).what()).contains("instances elsewhere");
+        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).kind()).isEqualTo(Hazard.Kind.PRIVATE);
+        assertThat(Objects.requireNonNull(flaw(ROOT, mount)).problem()).contains("instances elsewhere");
     }
 
     @ParameterizedTest
@@ -55,6 +55,8 @@ class MountTest {
                 "50 29 0:45 / /mnt/share rw - fuse.s3fs s3fs rw",
                 "50 29 0:45 / /mnt/shared/orders/below rw - fuse.s3fs s3fs rw",
                 "50 29 8:2 / /mnt/shared rw - fuseblk /dev/sda2 rw",
+                "50 29 0:45 / /mnt/shared rw - fuse.ceph-fuse ceph-fuse rw",
+                "50 29 0:45 / /mnt/shared rw - zfs tank/shared rw",
                 "no mount",
             })
     void noFlawIsReportedForOtherMounts(String mount) {
@@ -64,9 +66,9 @@ class MountTest {
     @ParameterizedTest
     @ValueSource(strings = {"vers=3,softerr", "vers=4.1,softerr,softreval", "vers=4.2,soft,softreval"})
     void aMountThatAnswersFromItsCacheInAnOutageIsDoubtful(String options) {
-        Mount.Flaw flaw = Objects.requireNonNull(flaw(ROOT, "50 29 0:45 / /mnt rw - nfs filer:/export rw," + options));
-        assertThat(flaw.isCertain()).isFalse();
-        assertThat(flaw.what()).contains("softerr or softreval");
+        Hazard flaw = Objects.requireNonNull(flaw(ROOT, "50 29 0:45 / /mnt rw - nfs filer:/export rw," + options));
+        assertThat(flaw.kind()).isEqualTo(Hazard.Kind.MINOR);
+        assertThat(flaw.problem()).contains("softerr or softreval");
     }
 
     @Test
