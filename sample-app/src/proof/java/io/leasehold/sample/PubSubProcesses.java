@@ -59,6 +59,10 @@ final class PubSubProcesses implements AutoCloseable {
     }
 
     Process startInstance(String name, int port, Path jar, String... arguments) throws IOException {
+        return start(name, instance(port, jar, arguments));
+    }
+
+    List<String> instance(int port, Path jar, String... arguments) {
         List<String> command = java("-Djava.io.tmpdir=" + directory, "-jar", jar.toString());
         command.addAll(List.of(arguments));
         command.addAll(List.of(
@@ -67,7 +71,7 @@ final class PubSubProcesses implements AutoCloseable {
                 "--server.port=" + port,
                 "--lease.ttl=1h",
                 "--lease.renew-interval=1s"));
-        return start(name, command);
+        return command;
     }
 
     Process start(String name, List<String> command) throws IOException {

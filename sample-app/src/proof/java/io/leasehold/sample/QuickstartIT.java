@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,6 +29,9 @@ class QuickstartIT {
 
     @TempDir
     static Path directory;
+
+    @TempDir
+    Path own;
 
     private final int firstPort = Ports.reserve();
     private final int secondPort = Ports.reserve();
@@ -73,6 +77,53 @@ class QuickstartIT {
             run.awaitLog("second", "Received order 2");
             awaitOnly(run, secondPort, "lease_role == 1");
         }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void itStartsUnchangedInAContainersShellAndNeedsTheFlagAsItsFirstProcess() throws Exception {
+        try (PubSubProcesses run = new PubSubProcesses(own)) {
+            run.startEmulator();
+            Path jar = inCopy("target/orders.jar");
+            // The shell would replace itself with its last command.
+            run.start("shell", inContainer(run.instance(firstPort, jar), "sh", "-c", "\"$@\"; exit", "sh"));
+            run.awaitLog("shell", "Lease orders, epoch 1: starting the listener containers [orders]");
+
+            assertThat(exitOf(run.start("first", inContainer(run.instance(secondPort, jar))))).isEqualTo(1);
+            assertThat(run.log("first")).contains("the JVM is process 1", "lease.single-host=true");
+
+            run.start("flag", inContainer(run.instance(secondPort, jar, "--lease.single-host=true")));
+            run.awaitLog("flag", "Lease orders, epoch 1: starting the listener containers [orders]");
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aTrainingRunPassesInAnImagesBuildAndCreatesNoDirectory() throws Exception {
+        try (PubSubProcesses run = new PubSubProcesses(own)) {
+            List<String> training = run.instance(firstPort, inCopy("target/orders.jar"));
+            training.addAll(1, List.of("-Dspring.context.exit=onRefresh", "-XX:ArchiveClassesAtExit=" + own.resolve("orders.jsa")));
+
+            assertThat(exitOf(run.start("image", inContainer(training)))).as(run.log("image")).isZero();
+            assertThat(exitOf(run.start("host", training))).as(run.log("host")).isZero();
+
+            assertThat(own.resolve("orders.jsa")).isNotEmptyFile();
+            assertThat(run.lease()).doesNotExist();
+        }
+    }
+
+    private static int exitOf(Process process) {
+        await().atMost(PubSubProcesses.TIMEOUT).until(() -> !process.isAlive());
+        return process.exitValue();
+    }
+
+    /** @param parent the container's first process, unless that is the command itself */
+    private static List<String> inContainer(List<String> command, String... parent) throws IOException {
+        Requirements.require("root".equals(System.getProperty("user.name")), "Only root can imitate a container");
+        List<String> whole = new ArrayList<>(List.of(parent));
+        whole.addFirst(Path.of("../.ci/in-container").toRealPath().toString());
+        whole.addAll(command);
+        return whole;
     }
 
     private void makeTheGaugeRise(PubSubProcesses run) throws IOException {
