@@ -89,8 +89,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
-          <!-- The root pom explains these options, at test.jvm. -->
-          <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dsun.nio.ch.internalThreadPoolSize=2</argLine>
+          <!-- The root pom explains these options, at test.jvm and test.pool. -->
+          <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dsun.nio.ch.internalThreadPoolSize=2 -Djava.util.concurrent.ForkJoinPool.common.parallelism=32</argLine>
           <includes>
             <include>**/*Check.java</include>
             <include>**/*Test.java</include>
