@@ -47,7 +47,7 @@ class RealMountsTest {
     @Test
     void noNewLeaseIsCreatedOnRclone() throws Exception {
         try (FaultyMount mount = mount("subtype=rclone")) {
-            assertThatThrownBy(() -> open(mount)).hasMessageContainingAll("fuse.rclone", "No new lease");
+            assertThatThrownBy(() -> open(mount)).hasMessageContainingAll("fuse.rclone", "two instances can lead");
             assertThat(mount.path().resolve("orders")).doesNotExist();
         }
     }

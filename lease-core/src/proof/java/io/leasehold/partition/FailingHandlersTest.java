@@ -64,7 +64,7 @@ class FailingHandlersTest {
         assertThat(problems).allSatisfy(problem -> {
             assertThat(problem.partition()).isIn(attempted);
             assertThat(problem.kind()).isEqualTo(Kind.BEGIN_FAILS);
-            assertThat(problem.description()).contains("no broker");
+            assertThat(problem.description()).contains("IllegalStateException").doesNotContain("no broker");
         });
         // Usually a handful. A slow machine needs more polls, and each poll can add a line.
         assertThat(log.warnings())

@@ -223,11 +223,13 @@ class OtherElectionsTest extends MockApiServerFixture {
     }
 
     @Test
-    void aLeaseThatDiedAnHourAgoCostsAFreshProcessNoWait() {
+    void aFreshProcessWaitsForALeaseThatSeemsToHaveDiedAnHourAgo() {
         othersHold("pod-1_3f2a", 4, THEIR_DURATION_S);
         clock.advance(Duration.ofHours(1));
         Contender ours = contender("a", null);
-        ours.settle();
+        ours.pass(Duration.ofSeconds(THEIR_DURATION_S).minusMillis(1));
+        assertThat(ours.isHeld()).isFalse();
+        ours.pass(TTL);
         assertThat(ours.isHeld()).isTrue();
         assertThat(ours.lease().epoch()).isEqualTo(5);
     }
