@@ -21,6 +21,8 @@ public record Hazard(Kind kind, String problem, String action) {
         LOSES_IN_CRASH,
         /** Instances on other hosts or in other containers can't see the store. */
         PRIVATE,
+        /** The store is empty at each start. */
+        ALWAYS_NEW,
         /** The store may be unsafe. */
         UNKNOWN,
         /** Deserves only a warning. */

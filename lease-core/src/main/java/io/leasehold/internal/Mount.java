@@ -38,6 +38,9 @@ public record Mount(String root, Path point, String type, String options) {
     private static final Pattern DISK = Pattern.compile("(ext[234]|xfs|btrfs|zfs|f2fs) .*");
     private static final Pattern CEPH_FUSE = Pattern.compile("fuse(\\.ceph-fuse .*| ceph-fuse)");
 
+    /** Docker Desktop shares a directory of the developer's machine like this. */
+    private static final Pattern OF_DESKTOP = Pattern.compile("fuse\\.(grpcfuse|osxfs) .*");
+
     /** Leaves out {@code fuseblk}, which is a local disk. */
     private static final Pattern FUSE = Pattern.compile("fuse[. ].*");
 
@@ -156,7 +159,7 @@ public record Mount(String root, Path point, String type, String options) {
         }
         return isFuse() && !CEPH_FUSE.matcher(type).matches()
                 ? new Hazard(
-                        Kind.UNKNOWN,
+                        OF_DESKTOP.matcher(type).matches() ? Kind.MINOR : Kind.UNKNOWN,
                         directory + " is on an unknown FUSE file system (" + type
                                 + "). If it is a mounted bucket or caches files, two instances can lead at once.",
                         move)

@@ -1,6 +1,7 @@
 package io.leasehold.s3;
 
 import io.leasehold.internal.ChangeAdvice;
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.Workers;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.versioned.VersionedValue;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -51,6 +53,7 @@ final class ConditionProbe {
     private volatile boolean needsUnquotedEtags;
     private volatile boolean passed;
     private volatile @Nullable String defect;
+    private volatile @Nullable String lostUpdate;
 
     ConditionProbe(S3Requests requests, Duration timeout) {
         this.requests = requests;
@@ -58,14 +61,20 @@ final class ConditionProbe {
     }
 
     /** Runs the probe unless it has a verdict. Returns only if the server has passed. */
-    void requirePassed() throws IOException, InterruptedException {
+    private void requirePassed() throws IOException, InterruptedException {
         if (!passed && defect == null) {
             runOnce();
         }
         String found = defect;
         if (found != null) {
-            throw refusal(found);
+            throw hazardOf(found).refusal();
         }
+    }
+
+    /** Like {@link #requirePassed}, but returns the hazard of conditions that fail only in a race. One instance can live with it. */
+    Optional<Hazard> hazard() throws IOException, InterruptedException {
+        requirePassed();
+        return Optional.ofNullable(lostUpdate).map(this::hazardOf);
     }
 
     /** Formats an ETag for If-Match, because some Ceph servers refuse their own quotes. The probe must have passed. */
@@ -78,7 +87,7 @@ final class ConditionProbe {
         if (accepts(key, ifMatch(WRONG_ETAG))) {
             String found = "it wrote " + requests.location(key) + " although If-Match named another ETag";
             defect = found;
-            throw refusal(found);
+            throw hazardOf(found).refusal();
         }
     }
 
@@ -114,7 +123,8 @@ final class ConditionProbe {
         if (accepts(missing, etag)) {
             return createdMissing();
         }
-        return findLostUpdate();
+        lostUpdate = findLostUpdate();
+        return null;
     }
 
     /** One race finds a server that compares before it locks only by chance, so there are several. */
@@ -199,10 +209,11 @@ final class ConditionProbe {
         return requests.put(key, contents.getBytes(StandardCharsets.UTF_8), etag) != null;
     }
 
-    private LeaseConfigurationException refusal(String found) {
-        return new LeaseConfigurationException(
+    private Hazard hazardOf(String found) {
+        return new Hazard(
+                Hazard.Kind.UNSAFE,
                 "The server of " + requests.location("") + " ignores the conditions of writes: " + found
-                        + ". Two instances could lead, so this instance writes no lease or state there.",
+                        + ". Two instances could lead.",
                 "Use a server that enforces If-Match and If-None-Match on PutObject, or another store. Then restart."
                         + ChangeAdvice.BEFORE_A_MOVE);
     }

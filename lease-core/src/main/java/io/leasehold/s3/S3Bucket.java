@@ -1,5 +1,9 @@
 package io.leasehold.s3;
 
+import io.leasehold.internal.Hazard;
+import io.leasehold.state.ConditionalStateStore;
+import io.leasehold.store.LeaseStoreException;
+import io.leasehold.versioned.VersionedStateStore;
 import io.leasehold.versioned.VersionedStore;
 import io.leasehold.versioned.VersionedValue;
 import java.io.IOException;
@@ -30,17 +34,48 @@ final class S3Bucket implements VersionedStore {
     @Override
     public @Nullable String write(String key, byte[] bytes, @Nullable String expectedVersion)
             throws IOException, InterruptedException {
-        probe.requirePassed();
+        requireUsable(key);
         return requests.put(key, bytes, expectedVersion == null ? null : probe.ifMatch(expectedVersion));
     }
 
     @Override
     public void check(String key) throws IOException, InterruptedException {
         try {
-            probe.requirePassed();
+            requireUsable(key);
             probe.requireWritable(key);
         } catch (TimeLimit.Exceeded e) {
             throw limit.awaitCause(e);
+        }
+    }
+
+    private void requireUsable(String key) throws IOException, InterruptedException {
+        Hazard hazard = probe.hazard().orElse(null);
+        if (hazard != null && key.startsWith("leases/")) {
+            throw hazard.refusal();
+        }
+    }
+
+    @Override
+    public ConditionalStateStore state(String name) {
+        return new State(name);
+    }
+
+    /** Only reports a server that fails in a race, so that a single instance can export the checkpoints. */
+    private final class State extends VersionedStateStore implements Hazard.Source {
+        State(String name) {
+            super(S3Bucket.this, name);
+        }
+
+        @Override
+        public List<Hazard> hazards() throws LeaseStoreException {
+            try {
+                return probe.hazard().stream().toList();
+            } catch (IOException e) {
+                throw new LeaseStoreException("The server of " + location() + " can't be checked", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new LeaseStoreException("The check of " + location() + " was interrupted", e);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.s3;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.store.LeaseConfigurationException;
@@ -16,7 +17,7 @@ class OldSeaweedTest {
     private static final int INSTANCES = 5;
 
     @Test
-    void theProbeRefusesIt() {
+    void theProbeRefusesALeaseButLetsAStateOpen() {
         SeaweedServer server = SeaweedServer.start("seaweedfs-4.09");
 
         assertThatThrownBy(() -> {
@@ -26,5 +27,10 @@ class OldSeaweedTest {
                 })
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContaining("concurrent writes");
+        assertThat(server.stores(Duration.ofMinutes(1))
+                        .state("orders")
+                        .open(1, "a", "id")
+                        .entries())
+                .isEmpty();
     }
 }

@@ -30,7 +30,8 @@ class BusyCommonPoolTest {
             // Other tests may have left tasks that occupy the remaining threads.
             boolean unused = blocked.await(10, TimeUnit.SECONDS);
 
-            assertThat(CompletableFuture.runAsync(() -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Workers.SHARED)))
+            assertThat(CompletableFuture.runAsync(
+                            () -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Workers.SHARED)))
                     .succeedsWithin(Duration.ofMinutes(1));
             assertThat(new CompletableFuture<Void>().orTimeout(1, TimeUnit.MILLISECONDS))
                     .failsWithin(Duration.ofMinutes(1))

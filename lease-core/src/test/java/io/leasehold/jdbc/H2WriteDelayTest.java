@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** By default, H2 writes a commit to its file only after a delay. */
 @NullMarked
@@ -51,6 +53,20 @@ class H2WriteDelayTest {
 
         assertThat(stores(directory.resolve("killed"), "sa").state("orders").snapshot())
                 .containsEntry("last", "17");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DATABASE_TO_UPPER=false", "DATABASE_TO_LOWER=true", "OLD_INFORMATION_SCHEMA=true"})
+    void aTermOpensWhateverTheCatalogsNamesAre(String setting, @TempDir Path directory) throws Exception {
+        Path file = directory.resolve("live;" + setting);
+        try (Connection open = database(file, "sa").getConnection();
+                Statement statement = open.createStatement()) {
+            statement.execute(SCHEMA);
+
+            stores(file, "sa").state("orders").open(1, "a", "id").write(Map.of("last", "17"));
+
+            assertThat(stores(file, "sa").state("orders").snapshot()).containsEntry("last", "17");
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.internal.Hazard;
 import io.leasehold.s3.FakeS3.Defect;
 import io.leasehold.s3.FakeS3.Quirk;
 import io.leasehold.state.StateFenceException;
@@ -35,6 +36,18 @@ class ConditionProbeTest {
         return lease.replace(lease.read(), claim("a", 1));
     }
 
+    private void assertWritesFail(Defect defect) throws LeaseStoreException {
+        if (defect != Defect.COMPARES_BEFORE_IT_LOCKS) {
+            assertWritesFail("ignores the conditions");
+            return;
+        }
+        assertThatThrownBy(this::claimLease).hasMessageContaining("concurrent writes");
+        assertThat(server.takeRequests()).noneMatch(request -> request.startsWith("PUT leases/"));
+        // A single instance may still open the state.
+        assertThat(Hazard.of(stores.state("orders"))).extracting(Hazard::kind).containsExactly(Hazard.Kind.UNSAFE);
+        assertThat(stores.state("orders").open(1, "a", "lease-1").entries()).isEmpty();
+    }
+
     private void assertWritesFail(String reason) {
         assertThatThrownBy(this::claimLease)
                 .isInstanceOf(LeaseStoreException.class)
@@ -49,19 +62,19 @@ class ConditionProbeTest {
     @EnumSource(
             mode = Mode.EXCLUDE,
             names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
-    void aServerThatIgnoresAConditionFailsTheCheckAndGetsNoWrite(Defect defect) {
+    void aServerThatIgnoresAConditionFailsTheCheckAndGetsNoWrite(Defect defect) throws LeaseStoreException {
         server.have(defect);
         assertThatThrownBy(lease::check)
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContainingAll("s3://leases/", "ignores the conditions", "Two instances could lead");
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @ParameterizedTest
     @EnumSource(
             mode = Mode.EXCLUDE,
             names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
-    void aServerThatWasDownAtStartupIsProbedBeforeTheFirstWrite(Defect defect) {
+    void aServerThatWasDownAtStartupIsProbedBeforeTheFirstWrite(Defect defect) throws LeaseStoreException {
         for (int spare = 0; spare < ConditionProbe.SPARES; spare++) {
             server.put("probes/" + spare, "left by another instance");
         }
@@ -69,7 +82,7 @@ class ConditionProbeTest {
         assertThatThrownBy(lease::check).isInstanceOf(LeaseStoreException.class);
         server.heal();
         server.have(defect);
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @Test
@@ -88,10 +101,10 @@ class ConditionProbeTest {
     @EnumSource(
             mode = Mode.EXCLUDE,
             names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
-    void conditionsAreProvedInTheFormThatTheServerWants(Defect defect) {
+    void conditionsAreProvedInTheFormThatTheServerWants(Defect defect) throws LeaseStoreException {
         server.have(Quirk.WANTS_BARE_ETAGS);
         server.have(defect);
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @Test
@@ -116,7 +129,7 @@ class ConditionProbeTest {
                 server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
             }
         });
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @Test
@@ -137,7 +150,7 @@ class ConditionProbeTest {
         server.have(Defect.IGNORES_A_WRONG_ETAG);
         assertWritesFail("ignores the conditions");
         server.heal();
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @Test
@@ -166,7 +179,7 @@ class ConditionProbeTest {
         server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
         assertThatThrownBy(stores.lease("other")::check).isInstanceOf(LeaseConfigurationException.class);
         server.takeRequests();
-        assertWritesFail("ignores the conditions");
+        assertWritesFail(defect);
     }
 
     @Test

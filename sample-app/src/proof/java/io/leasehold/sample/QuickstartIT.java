@@ -89,7 +89,8 @@ class QuickstartIT {
             run.start("shell", inContainer(run.instance(firstPort, jar), "sh", "-c", "\"$@\"; exit", "sh"));
             run.awaitLog("shell", "Lease orders, epoch 1: starting the listener containers [orders]");
 
-            assertThat(exitOf(run.start("first", inContainer(run.instance(secondPort, jar))))).isEqualTo(1);
+            assertThat(exitOf(run.start("first", inContainer(run.instance(secondPort, jar)))))
+                    .isEqualTo(1);
             assertThat(run.log("first")).contains("the JVM is process 1", "lease.single-host=true");
 
             run.start("flag", inContainer(run.instance(secondPort, jar, "--lease.single-host=true")));
@@ -102,9 +103,15 @@ class QuickstartIT {
     void aTrainingRunPassesInAnImagesBuildAndCreatesNoDirectory() throws Exception {
         try (PubSubProcesses run = new PubSubProcesses(own)) {
             List<String> training = run.instance(firstPort, inCopy("target/orders.jar"));
-            training.addAll(1, List.of("-Dspring.context.exit=onRefresh", "-XX:ArchiveClassesAtExit=" + own.resolve("orders.jsa")));
+            training.addAll(
+                    1,
+                    List.of(
+                            "-Dspring.context.exit=onRefresh",
+                            "-XX:ArchiveClassesAtExit=" + own.resolve("orders.jsa")));
 
-            assertThat(exitOf(run.start("image", inContainer(training)))).as(run.log("image")).isZero();
+            assertThat(exitOf(run.start("image", inContainer(training))))
+                    .as(run.log("image"))
+                    .isZero();
             assertThat(exitOf(run.start("host", training))).as(run.log("host")).isZero();
 
             assertThat(own.resolve("orders.jsa")).isNotEmptyFile();

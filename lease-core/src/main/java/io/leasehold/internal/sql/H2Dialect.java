@@ -115,9 +115,10 @@ final class H2Dialect extends Dialect {
         }
     }
 
+    /** The names of the columns, and their case, depend on the settings of the database. */
     private static boolean delaysWrites(SqlSession session) throws SQLException {
-        return !session.value("select 1 from information_schema.settings where setting_name = 'WRITE_DELAY'"
-                        + " and setting_value <> '0' and database_path() is not null")
+        return !session.value(
+                        "select 1 from INFORMATION_SCHEMA.SETTINGS s(n, v) where n = 'WRITE_DELAY' and v <> '0' and DATABASE_PATH() is not null")
                 .isEmpty();
     }
 
@@ -130,6 +131,10 @@ final class H2Dialect extends Dialect {
                     "The table " + table
                             + " is in an embedded H2 database, so instances elsewhere can't see it, and lead as well.",
                     "Set spring.datasource.url to a database that all instances reach." + ChangeAdvice.BEFORE_A_MOVE));
+        }
+        if (String.valueOf(session.connection().getMetaData().getURL()).startsWith("jdbc:h2:mem:")) {
+            hazards.add(new Hazard(
+                    Hazard.Kind.ALWAYS_NEW, "The table " + table + " is in memory.", "Use it only for development."));
         }
         if (delaysWrites(session) && !mayFlush(session)) {
             hazards.add(new Hazard(

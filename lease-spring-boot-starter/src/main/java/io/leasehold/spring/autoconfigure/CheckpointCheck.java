@@ -52,10 +52,9 @@ final class CheckpointCheck implements SetupCheck {
         }
     }
 
-    /** Partitions commit through their own objects, so no injection shows that. */
+    /** Misses the commits through a term or a partition, which only the stored state reveals. */
     private boolean usesCheckpoints() {
         return leaderOnly.hasCatchUp()
-                || !properties.partitioned().isEmpty()
                 || context.getBeanNamesForType(LeaderStream.class, true, false).length > 0
                 || Stream.of(context.getBeanNamesForType(LeaderState.class, true, false))
                         .anyMatch(state -> !usersOf(state).isEmpty());
@@ -97,12 +96,21 @@ final class CheckpointCheck implements SetupCheck {
                     ? FormerStates.partitionsIn(state) == 0
                     : state.head().epoch() == 0;
             if (isNew && !properties.state().beginEmpty()) {
-                new FormerStates(stores.factories(), usesCheckpoints ? context : null).requireNone(settings, state);
+                new FormerStates(stores.factories(), usesCheckpoints || isPartitioned ? context : null)
+                        .requireNone(settings, state);
+            }
+            boolean loses = hazards.stream()
+                    .map(Hazard::kind)
+                    .anyMatch(kind -> kind == Hazard.Kind.LOSES_AT_TAKEOVER || kind == Hazard.Kind.LOSES_IN_CRASH);
+            if (usesCheckpoints
+                    || (loses
+                            && FormerStates.find(settings, stores.stateFactory())
+                                    .isPresent())) {
+                hazards.forEach(hazard -> requireLasting(hazard, isNew));
             }
             if (!usesCheckpoints) {
                 return;
             }
-            hazards.forEach(hazard -> requireLasting(hazard, isNew));
             requireStored(state);
             if (isNew && !isChosen && deployment.hasRivals()) {
                 requireInTransactions(state);
@@ -121,7 +129,8 @@ final class CheckpointCheck implements SetupCheck {
             } else if (hazard.kind() == Hazard.Kind.LOSES_IN_CRASH && !isChosen) {
                 throw new LeaseConfigurationException(
                         "The application uses checkpoints, and " + hazard.problem(),
-                        hazard.action() + " To accept that work is repeated after a crash, set lease.state.store="
+                        hazard.action()
+                                + " To accept that a crash repeats work, or stops it until you restart the instances, set lease.state.store="
                                 + StoreAdvice.key(properties.store()) + ".");
             } else if (hazard.kind() == Hazard.Kind.PRIVATE && isNew && !isChosen && !deployment.isSingleHost()) {
                 deployment.refuseIfDeployed(

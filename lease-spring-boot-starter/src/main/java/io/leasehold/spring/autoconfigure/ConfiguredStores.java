@@ -179,7 +179,7 @@ final class ConfiguredStores implements LeaseStores {
         return properties.store() == Store.NONE ? stateFactory() : factory("lease.store", properties.store());
     }
 
-    private StoreFactory stateFactory() {
+    StoreFactory stateFactory() {
         Store own = properties.state().store();
         if (own != null && own != Store.NONE) {
             return factory("lease.state.store", own);

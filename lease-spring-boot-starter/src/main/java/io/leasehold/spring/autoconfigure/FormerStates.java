@@ -83,7 +83,7 @@ record FormerStates(
     }
 
     /** Describes the state that has checkpoints, with or without partitions. */
-    private static Optional<String> find(LeaseSettings lease, StoreFactory factory) {
+    static Optional<String> find(LeaseSettings lease, StoreFactory factory) {
         Optional<String> whole = factory.findStateStore(lease)
                 .filter(state -> hasCheckpoints(state.snapshot()))
                 .map(state -> "the state at " + state.location());

@@ -2,6 +2,7 @@ package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.CheckWarnings;
+import io.leasehold.internal.Hazard;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.Deployment;
 import io.leasehold.spring.autoconfigure.internal.StoreFactory;
@@ -56,14 +57,24 @@ final class NewLeaseCheck {
         for (String mistake : mistakesIn(PropertyKeys.GLOBAL)) {
             report(mistake, deployment.isChecked() && !search.anyExists());
         }
-        if (deployment.isChecked() && followsApplicationName(leases) && !search.exists(settings.name())) {
-            String name = PropertyWarnings.printable(settings.name());
+        if (deployment.isChecked() && followsApplicationName(leases) && !search.isAlwaysNew()) {
+            requireJoined(KeyCheck.printable(settings.name()), search.exists(settings.name()));
+        }
+    }
+
+    private void requireJoined(String name, boolean exists) {
+        if (!exists) {
             throw new LeaseConfigurationException(
                     "lease.name is not set, and the store has no lease '" + name
                             + "'. If the application was renamed, a"
                             + " new lease would have a second leader and no checkpoints.",
                     "Set lease.name to the application's former name if it was renamed, and otherwise to " + name
                             + ".");
+        } else if (warned.add(name)) {
+            CheckWarnings.log(
+                    LOG,
+                    "Set lease.name={}. Without it, the start fails in a new environment, and after the server has lost the lease.",
+                    name);
         }
     }
 
@@ -118,8 +129,8 @@ final class NewLeaseCheck {
                 .filter(mistake -> !value.isBlank()
                         && Pattern.compile(mistake.regex()).matcher(value).find())
                 .limit(1)
-                .map(mistake -> PropertyWarnings.printable(subject) + " is '" + PropertyWarnings.printable(value)
-                        + "', which " + mistake.description() + ".");
+                .map(mistake -> KeyCheck.printable(subject) + " is '" + KeyCheck.printable(value) + "', which "
+                        + mistake.description() + ".");
     }
 
     private String firstOf(String lease) {
@@ -145,6 +156,14 @@ final class NewLeaseCheck {
                 }
             }
             return properties.leases().isEmpty() && exists(settings.name());
+        }
+
+        /** A database in this process's memory has no lease under a former name. */
+        boolean isAlwaysNew() throws LeaseStoreException {
+            try (LeaseStore lease = leases.findLeaseStore(settings).orElse(null)) {
+                return lease != null
+                        && Hazard.of(lease).stream().anyMatch(hazard -> hazard.kind() == Hazard.Kind.ALWAYS_NEW);
+            }
         }
 
         boolean exists(String name) throws LeaseStoreException {

@@ -86,7 +86,7 @@ class FailureAnalysisTest {
 
         assertThat(output)
                 .contains("neither lease.name nor spring.application.name is set")
-                .containsPattern("Action:\\s+Set spring.application.name .* A lease in use must keep its name");
+                .containsPattern("Action:\\s+Set lease.name .* A lease in use must keep its name");
     }
 
     @Test

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.spring.internal.runtime.TestDetection;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** A name, a path or a key that probably isn't the intended one is refused, unless its lease exists. */
 @NullMarked
@@ -66,6 +69,7 @@ class MistakenNamesTest {
         commit(inDatabase("lease.name=orders"));
 
         assertResumes(inDatabase());
+        assertThat(CheckOutput.of(inDatabase())).contains("Set lease.name=orders", "exit 0");
         assertRefused(inDatabase("spring.application.name=shop"), "former name");
         assertResumes(inDatabase("spring.application.name=shop", "lease.name=orders"));
     }
@@ -113,8 +117,7 @@ class MistakenNamesTest {
         "lease.stroe, lease.store",
         "lease.renew.interval, lease.renew-interval",
         "lease.partitions, lease.leases.<name>.partitions",
-        "lease.leases.x.partition, lease.leases.x.partitions",
-        "lease.leases.x.store, lease.store"
+        "lease.leases.x.partition, lease.leases.x.partitions"
     })
     void aNearMissIsRefused(String key, String meant) {
         inFiles(key + "=secret")
@@ -142,6 +145,30 @@ class MistakenNamesTest {
             })
     void otherUnknownKeysStart(String key) {
         assertStarts(inFiles(key + "=1"));
+    }
+
+    @Test
+    void theSettingOfOneLeaseIsNotAdvisedForAll() {
+        inFiles("lease.leases.x.enabled=false")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("Remove it. lease.enabled can't be set for a single lease"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"${LEASE_PARTITIONS:8}", "${lease.partitions}"})
+    void aVariableThatAPlaceholderNamesStarts(String placeholder) {
+        inFiles("lease.file.path=" + directory, "lease.leases.x.partitions=" + placeholder)
+                .withInitializer(context -> context.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new SystemEnvironmentPropertySource(
+                                "pod-systemEnvironment", Map.of("LEASE_PARTITIONS", "4"))))
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aDatabaseInMemoryNeedsNoName() {
+        commit(inDatabase("spring.datasource.url=jdbc:h2:mem:" + UUID.randomUUID()));
     }
 
     @Test

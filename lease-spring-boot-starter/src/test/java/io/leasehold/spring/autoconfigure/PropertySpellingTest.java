@@ -60,7 +60,7 @@ class PropertySpellingTest {
     private static List<String> warnings(CapturedOutput output) {
         return output.getAll()
                 .lines()
-                .filter(line -> line.contains("PropertyWarnings") || line.contains("NewLeaseCheck"))
+                .filter(line -> line.contains("KeyCheck") || line.contains("NewLeaseCheck"))
                 .toList();
     }
 

@@ -106,6 +106,7 @@ class StatePlaceTest {
 
         assertRefused(alone.withPropertyValues(ON_KUBERNETES).withBean(Reader.class), "would be in memory");
         assertStarts(alone.withPropertyValues(ON_KUBERNETES));
+        assertStarts(alone.withPropertyValues(ON_KUBERNETES, "lease.leases.outbox.partitions=4"));
         assertStarts(alone.withBean(Job.class));
     }
 

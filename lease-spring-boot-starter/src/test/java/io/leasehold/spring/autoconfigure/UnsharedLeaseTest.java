@@ -9,8 +9,10 @@ import static io.leasehold.spring.autoconfigure.Service.commit;
 import static io.leasehold.spring.autoconfigure.Service.root;
 import static io.leasehold.spring.autoconfigure.Service.volume;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.leasehold.internal.Mount;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.autoconfigure.Service.Reader;
 import io.leasehold.spring.autoconfigure.internal.Host;
 import io.leasehold.spring.internal.runtime.TestDetection;
@@ -160,6 +162,8 @@ class UnsharedLeaseTest {
         "nfs4 filer:/, orders-1",
         "ext4 /dev/sdb, orders-7d9f8-24567",
         "fuse.ceph-fuse ceph-fuse, orders-1",
+        "ext4 /dev/sdb, ip-10-0-1-23",
+        "fuse.grpcfuse grpcfuse, orders-0",
         "zfs tank, orders-0"
     })
     void otherPodsCreateTheirLease(String type, String pod) {
@@ -189,11 +193,43 @@ class UnsharedLeaseTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cifs //server/share", "fuse.glusterfs server:/volume"})
-    void aMountThatLosesCommitsIsRefusedOnlyForCheckpoints(String type) {
-        commit(on(volume(type)));
-
+    void aMountThatLosesCommitsIsRefusedOnlyForCheckpoints(String type, CapturedOutput log) {
+        assertStarts(on(volume(type)));
+        assertThat(log).contains("can lose checkpoints");
         assertRefused(on(volume(type), "lease.state.store=file").withBean(Reader.class), "can lose checkpoints");
+
+        // No bean shows that this application uses checkpoints, but its state then does.
+        commit(on(volume(type)));
+        assertRefused(on(volume(type)), "can lose checkpoints");
         assertResumes(on(volume(type), "lease.store=none").withBean(Reader.class));
+    }
+
+    @Test
+    void partitionsOnAMountThatLosesCommitsAreRefusedOnceTheyHaveCheckpoints() {
+        ApplicationContextRunner service =
+                on(volume("cifs //server/share"), "lease.file.path=" + directory, "lease.leases.feeds.partitions=2");
+        service.run(context ->
+                await().until(() -> context.getBean(Partitions.class).held().size() == 2));
+
+        service.run(context -> {
+            Partitions partitions = context.getBean(Partitions.class);
+            await().until(() -> partitions.held().size() == 2);
+            partitions.forEach("work", partition -> partition.state().commit("last", "17"));
+        });
+
+        assertRefused(service, "can lose checkpoints");
+    }
+
+    @Test
+    void aStateOnAnotherDoubtfulMountGetsAWarning(CapturedOutput log) {
+        Host host = new Host(1, path -> path.endsWith("bucket") ? volume("fuse orders-bucket") : NFS);
+
+        assertStarts(Service.on(
+                host,
+                "lease.file.path=" + directory.resolve("orders"),
+                "lease.state.path=" + directory.resolve("bucket")));
+
+        assertThat(log).contains("bucket is on an unknown FUSE");
     }
 
     @Test

@@ -90,7 +90,9 @@ public final class Deployment {
     /** The name of this pod if it is one of a StatefulSet, but not the first. Other pods' suffixes have five characters. */
     public Optional<String> laterPodOfStatefulSet() {
         return Optional.ofNullable(environment.getProperty("HOSTNAME"))
-                .filter(name -> environment.containsProperty(KUBERNETES) && name.matches(".+-[1-9][0-9]{0,2}"));
+                .filter(name -> environment.containsProperty(KUBERNETES) && name.matches(".+-[1-9][0-9]{0,2}"))
+                // A pod on the host's network has its node's name, which can end in an IP address.
+                .filter(name -> !name.matches(".+(-[0-9]{1,3}){4}"));
     }
 
     public @Nullable Mount mountOf(Path directory) {

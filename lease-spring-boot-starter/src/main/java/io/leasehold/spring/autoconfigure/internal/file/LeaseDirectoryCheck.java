@@ -46,7 +46,14 @@ final class LeaseDirectoryCheck {
                 requireSharedVolume(directory, mount);
             }
         }
-        if (hazard != null && isDoubtful(hazard) && reported.add(mount)) {
+        warn(directory);
+    }
+
+    /** Also for a state, because not every use of checkpoints can be detected. */
+    void warn(Path directory) {
+        Mount mount = deployment.mountOf(directory);
+        Hazard hazard = deployment.hazardOf(directory).orElse(null);
+        if (mount != null && hazard != null && isDoubtful(hazard) && reported.add(mount)) {
             boolean isPrivate = hazard.kind() == Hazard.Kind.PRIVATE;
             CheckWarnings.log(LOG, "{}{}", hazard.text(), isPrivate ? Deployment.SINGLE_HOST : "");
         }
@@ -54,6 +61,7 @@ final class LeaseDirectoryCheck {
 
     private boolean isDoubtful(Hazard hazard) {
         return hazard.kind() == Hazard.Kind.UNKNOWN
+                || hazard.kind() == Hazard.Kind.LOSES_AT_TAKEOVER
                 || (hazard.kind() == Hazard.Kind.PRIVATE && deployment.spansHosts());
     }
 

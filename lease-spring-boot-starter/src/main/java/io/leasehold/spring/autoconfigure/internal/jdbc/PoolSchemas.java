@@ -30,9 +30,12 @@ public final class PoolSchemas implements BeanPostProcessor {
 
     /** Adds the default schema to the search path if only that has Leasehold's tables. The parameter lists their names. */
     private static final String KEEP_TABLES = """
-            /* leasehold */ select set_config('search_path', current_setting('search_path') || ', ' || quote_ident(schemaname), false)
-            from pg_tables, pg_settings where name = 'search_path' and tablename in (%s) and to_regclass(quote_ident(tablename)) is null
-            and schemaname = any (string_to_array(translate(replace(reset_val, '$user', current_user), '" ', ''), ',')) limit 1;
+            /* leasehold */ select set_config('leasehold.schema', current_setting('search_path'), true);
+            reset search_path;
+            select set_config('search_path', concat_ws(', ', current_setting('leasehold.schema'), (
+                select quote_ident(schemaname) from pg_tables
+                where tablename in (%s) and schemaname = any (current_schemas(false))
+                and to_regclass(current_setting('leasehold.schema') || '.' || quote_ident(tablename)) is null limit 1)), false);
             """;
 
     private final Environment environment;
@@ -82,10 +85,10 @@ public final class PoolSchemas implements BeanPostProcessor {
     static void requireCommitted(DataSource pool) {
         if (hasUncommittedSchema(pool)) {
             throw new LeaseConfigurationException(
-                    "HikariCP doesn't commit the schema of the lease's pool, because auto-commit is off. Its connections"
-                            + " would use different tables, each with a leader.",
-                    "Create the pool with new HikariDataSource() and its setters, so that the starter can correct it."
-                            + STEPS);
+                    "HikariCP doesn't commit the schema of the lease's pool, because auto-commit is off. A rollback, as in"
+                            + " Leasehold's checks, would undo it, so the pool's connections would use different tables.",
+                    "Set the pool's connectionInitSql to: set search_path = " + HikariPools.uncommittedSchema(pool)
+                            + ", public; commit." + STEPS);
         }
     }
 

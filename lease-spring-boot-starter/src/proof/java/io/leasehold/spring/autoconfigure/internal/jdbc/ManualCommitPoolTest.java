@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -96,6 +97,24 @@ class ManualCommitPoolTest {
                 .withPropertyValues("lease.name=bills")
                 .run(context ->
                         assertThat(context).getFailure().hasStackTraceContaining("in the pool's schema and in public"));
+    }
+
+    @Test
+    void aUserWhoMayNotReadTheServersSettingsKeepsItsSchema() {
+        String user = "user_" + UUID.randomUUID().toString().replace("-", "");
+        admin.execute("create user %s; create schema app authorization %1$s; revoke all on pg_settings from public"
+                .formatted(user));
+
+        inSchema()
+                .withPropertyValues("spring.datasource.url=" + url.replaceFirst("user=\\w+", "user=" + user))
+                .run(context -> {
+                    await().until(context.getBean(LeaderLease.class)::isHeld);
+                    assertSchemaSurvivesARollback(context.getBean(HikariDataSource.class));
+                });
+
+        assertThat(admin.queryForList(
+                        "select distinct tableowner from pg_tables where schemaname = 'app'", String.class))
+                .containsExactly(user);
     }
 
     private ApplicationContextRunner inSchema() {

@@ -18,8 +18,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /** Refuses an unknown key that was clearly meant as one of Leasehold's, and warns of the others. */
-final class PropertyWarnings {
-    private static final Logger LOG = LoggerFactory.getLogger(PropertyWarnings.class);
+final class KeyCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyCheck.class);
     private static final int MAX_LOGGED_LENGTH = 500;
 
     /** Kubernetes sets these variables for each service whose name begins with "lease". */
@@ -29,7 +29,7 @@ final class PropertyWarnings {
     private final LeasePropertySources sources;
     private final ConfigurableListableBeanFactory beans;
 
-    PropertyWarnings(LeaseProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+    KeyCheck(LeaseProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
         this.beans = beans;
         this.properties = properties;
         this.sources = new LeasePropertySources(environment);
@@ -60,8 +60,7 @@ final class PropertyWarnings {
                     "The property " + printable(PropertyKeys.text(property.getName()))
                             + " is unknown, and would have no effect. Origin: "
                             + printable(String.valueOf(property.getOrigin())) + ".",
-                    "If you mean " + printable(meant) + ", rename it. Otherwise remove it, or give it another prefix."
-                            + ChangeAdvice.KEEP_IF_IN_USE);
+                    advice(name, meant));
         }
         LOG.warn(
                 "The property {} is unknown and has no effect on the lease.{} Origin: {}",
@@ -72,11 +71,19 @@ final class PropertyWarnings {
                 printable(String.valueOf(property.getOrigin())));
     }
 
+    /** The setting of one lease must not be applied to all. With {@code enabled=false}, every instance would work. */
+    private static String advice(ConfigurationPropertyName unknown, String meant) {
+        return PropertyKeys.LEASES.isAncestorOf(unknown) && !meant.startsWith("lease.leases")
+                ? "Remove it. " + meant + " can't be set for a single lease."
+                : "If you mean " + printable(meant) + ", rename it. Otherwise remove it, or give it another prefix."
+                        + ChangeAdvice.KEEP_IF_IN_USE;
+    }
+
     /** An application can have its own keys below {@code lease}. One that sets the similar key too presumably means both. */
     private boolean isMistake(ConfigurationPropertyName unknown, String meant) {
         return TestDetection.isProduction(beans)
                 && (PropertyKeys.LEASES.isAncestorOf(unknown) || (properties.uses(meant) && !isSet(meant)))
-                && !new ApplicationKeys(beans).include(unknown);
+                && !new ApplicationKeys(beans, sources).include(unknown);
     }
 
     private boolean isSet(String key) {
