@@ -41,6 +41,11 @@ public final class RedisServer implements AutoCloseable {
         return shared;
     }
 
+    /** Syncs each write into the directory, as checkpoints require. */
+    public void startSynced(Path directory) {
+        start("--dir", directory.toString(), "--appendonly", "yes", "--appendfsync", "always");
+    }
+
     public void start(String... options) {
         forget();
         List<String> all =

@@ -129,7 +129,7 @@ class ConditionProbeTest {
                 server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
             }
         });
-        assertWritesFail(defect);
+        assertWritesFail("ignores the conditions");
     }
 
     @Test
@@ -150,7 +150,7 @@ class ConditionProbeTest {
         server.have(Defect.IGNORES_A_WRONG_ETAG);
         assertWritesFail("ignores the conditions");
         server.heal();
-        assertWritesFail(defect);
+        assertWritesFail("ignores the conditions");
     }
 
     @Test
@@ -179,7 +179,7 @@ class ConditionProbeTest {
         server.have(Defect.CREATES_IN_SPITE_OF_IF_MATCH);
         assertThatThrownBy(stores.lease("other")::check).isInstanceOf(LeaseConfigurationException.class);
         server.takeRequests();
-        assertWritesFail(defect);
+        assertWritesFail("ignores the conditions");
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.leasehold.spring.autoconfigure;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Files;
+import java.io.IOException;
 import com.mongodb.client.MongoClients;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.kubernetes.MockApiServer;
@@ -36,6 +39,7 @@ final class ConfiguredInstances implements AutoCloseable {
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final Map<String, Object> clients = new HashMap<>();
     private final Path directory;
+    private @Nullable RedisServer redis;
     private IntConsumer exit = code -> {};
 
     ConfiguredInstances(Path directory) {
@@ -91,6 +95,15 @@ final class ConfiguredInstances implements AutoCloseable {
         return instance;
     }
 
+    private RedisServer redis() throws IOException {
+        if (redis == null) {
+            redis = new RedisServer();
+            opened.push(redis);
+            redis.startSynced(Files.createDirectory(directory.resolve("redis")));
+        }
+        return redis;
+    }
+
     /** Creates the store's client at the first call, and returns the store's properties. */
     private String connect(String store) throws Exception {
         switch (store) {
@@ -99,8 +112,7 @@ final class ConfiguredInstances implements AutoCloseable {
             }
             case "redis" -> {
                 for (int database : List.of(0, 1)) {
-                    var server = new RedisStandaloneConfiguration(
-                            "127.0.0.1", RedisServer.shared().port());
+                    var server = new RedisStandaloneConfiguration("127.0.0.1", redis().port());
                     server.setDatabase(database);
                     // Each instance needs its own, because a context stops its factories.
                     LettuceConnectionFactory factory = new LettuceConnectionFactory(server);

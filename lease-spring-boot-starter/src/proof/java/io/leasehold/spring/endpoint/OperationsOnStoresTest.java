@@ -43,9 +43,9 @@ class OperationsOnStoresTest {
     }
 
     @Test
-    void onRedis() throws Exception {
+    void onRedis(@TempDir Path data) throws Exception {
         try (RedisServer server = new RedisServer()) {
-            server.start();
+            server.startSynced(data);
             verify(
                     beans -> {},
                     BootModules.only("data.redis"),
