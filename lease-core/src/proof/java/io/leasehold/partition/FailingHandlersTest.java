@@ -68,7 +68,7 @@ class FailingHandlersTest {
         });
         // Usually a handful. A slow machine needs more polls, and each poll can add a line.
         assertThat(log.warnings())
-                .anyMatch(warning -> warning.contains("no broker"))
+                .anyMatch(warning -> warning.contains("the work can't be started"))
                 .hasSizeLessThan(COUNT / 2);
     }
 

@@ -123,6 +123,10 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter",
                 type -> type.withMethod("doStart", List.of(), ExecutableMode.INVOKE));
+        reflection.registerTypeIfPresent(
+                loader,
+                "org.springframework.integration.endpoint.AbstractPollingEndpoint",
+                type -> type.withMethod("pollForMessage", List.of(), ExecutableMode.INVOKE));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

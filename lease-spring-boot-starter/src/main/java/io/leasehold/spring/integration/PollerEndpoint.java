@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,11 +13,13 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.integration.endpoint.AbstractPollingEndpoint;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * The poller of a source that can't take a message back. A stop waits for its running polls, because the source may have marked an
@@ -65,10 +68,30 @@ final class PollerEndpoint extends InboundEndpoint {
             boolean failed = true;
             try {
                 poll.run();
+                finishIfStopped();
                 failed = false;
             } finally {
                 end(scheduler, failed);
             }
+        }
+    }
+
+    /**
+     * From version 7.2.1, Spring Integration ends a poll when a closing context stops the poller. The items that the source
+     * has marked for all instances would be lost, so this handles them, within the limits of the poll and of the stop.
+     */
+    private void finishIfStopped() {
+        if (poller.isActive() || RiskySource.of(sourceOf(poller)) == null || !SharedMarks.areSetBy(sourceOf(poller))) {
+            return;
+        }
+        Method next =
+                Objects.requireNonNull(ReflectionUtils.findMethod(AbstractPollingEndpoint.class, "pollForMessage"));
+        ReflectionUtils.makeAccessible(next);
+        long count = 1;
+        while ((poller.getMaxMessagesPerPoll() < 0 || count < poller.getMaxMessagesPerPoll())
+                && group.followedLease().isHeld()
+                && ReflectionUtils.invokeMethod(next, poller) != null) {
+            count++;
         }
     }
 

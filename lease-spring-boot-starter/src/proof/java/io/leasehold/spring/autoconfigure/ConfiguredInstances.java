@@ -1,8 +1,5 @@
 package io.leasehold.spring.autoconfigure;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Files;
-import java.io.IOException;
 import com.mongodb.client.MongoClients;
 import com.zaxxer.hikari.HikariDataSource;
 import io.leasehold.kubernetes.MockApiServer;
@@ -13,6 +10,8 @@ import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.support.PatientStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.transaction.Database;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -24,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;

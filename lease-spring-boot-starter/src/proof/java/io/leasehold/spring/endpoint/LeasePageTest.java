@@ -153,7 +153,8 @@ class LeasePageTest {
                     PartitionedApplication.start(url, work, web, "lease.leases.feeds.partitions=60")) {
                 browser.open("http://localhost:" + failing.port() + "/actuator/lease/ui");
                 await().untilAsserted(() -> assertThat(browser.text())
-                        .contains("Partitions 0, 1, 2", "49 and 10 more: begin fails", "IllegalStateException").doesNotContain(HOSTILE));
+                        .contains("Partitions 0, 1, 2", "49 and 10 more: begin fails", "IllegalStateException")
+                        .doesNotContain(HOSTILE));
                 assertThat(browser.run("return document.images.length").asInt()).isZero();
                 browser.picture(1280, 720, "light", PICTURES.resolve("problems-wide.png"));
             }

@@ -117,7 +117,8 @@ final class EventDecoder {
             }
             case Collection<?> array -> array.stream().map(EventDecoder::plain).toList();
             case GenericFixed fixed -> fixed.bytes();
-            case CharSequence _, GenericEnumSymbol<?> _ -> value.toString();
+            case CharSequence text -> text.toString();
+            case GenericEnumSymbol<?> symbol -> symbol.toString();
             // Jackson writes bytes as Base64, and NaN and the infinities as strings.
             case null, default -> value;
         };
