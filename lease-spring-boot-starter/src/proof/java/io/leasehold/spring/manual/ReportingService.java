@@ -59,6 +59,7 @@ class ReportingService {
                         "spring.datasource.hikari.minimum-idle=1",
                         "spring.main.banner-mode=off",
                         "server.port=0",
+                        "lease.state.store=" + store,
                         "lease.detect-crashes=false",
                         BootModules.forActuator("jdbc", "transaction"))
                 .initializers(release);

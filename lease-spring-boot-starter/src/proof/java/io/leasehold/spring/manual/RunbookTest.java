@@ -171,6 +171,8 @@ class RunbookTest {
         startThree(
                 "lease.file.path=" + directory.resolve("lease"),
                 "lease.state.path=" + directory.resolve("state"),
+                "lease.state.store=file",
+                "lease.state.begin-empty=true",
                 "lease.start-paused=true");
         long events = last("events");
         balancer.loseNextSuccess();

@@ -3,6 +3,7 @@ package io.leasehold.spring.pubsub.internal;
 import com.google.api.core.ApiService;
 import com.google.api.core.ApiService.State;
 import com.google.api.gax.batching.FlowControlSettings;
+import com.google.api.gax.rpc.ApiException;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import io.leasehold.internal.Causes;
@@ -10,9 +11,13 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The subscribers from one start of a listener to its stop: one for each step of its {@link Prefetch}. They stop together. Thread-safe. */
 final class Subscribers extends ApiService.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(Subscribers.class);
+
     private final String subscription;
     private final List<SubscriberFactory> factories;
     private final Prefetch prefetch;
@@ -71,8 +76,8 @@ final class Subscribers extends ApiService.Listener {
             limitNext();
             subscribeAgain.run();
         } catch (RuntimeException e) {
-            failure = "a further subscriber of " + subscription + " can't start: "
-                    + Causes.root(e).getMessage();
+            failure = "a further subscriber of " + subscription + " can't start: " + describe(e);
+            LOG.warn("A further subscriber of {} can't start", subscription, e);
         } finally {
             FlowControls.forgetNext();
             adding = false;
@@ -118,9 +123,21 @@ final class Subscribers extends ApiService.Listener {
         return all.stream()
                 .filter(each -> each.state() == State.FAILED)
                 .map(each -> "the subscription " + each.getSubscriptionNameString() + " has ended: "
-                        + Causes.root(each.failureCause()).getMessage())
+                        + describe(each.failureCause()))
                 .findFirst()
                 .orElse(failure);
+    }
+
+    /** The server's status code, or else the class. The endpoints show this text, so it omits the message. */
+    private static String describe(Throwable failure) {
+        return Causes.of(failure).stream()
+                .<String>mapMulti((cause, codes) -> {
+                    if (cause instanceof ApiException refusal) {
+                        codes.accept(refusal.getStatusCode().getCode().name());
+                    }
+                })
+                .findFirst()
+                .orElseGet(() -> Causes.rootType(failure));
     }
 
     boolean isStopping() {
