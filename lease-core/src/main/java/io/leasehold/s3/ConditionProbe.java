@@ -61,7 +61,7 @@ final class ConditionProbe {
     }
 
     /** Runs the probe unless it has a verdict. Returns only if the server has passed. */
-    private void requirePassed() throws IOException, InterruptedException {
+    void requirePassed() throws IOException, InterruptedException {
         if (!passed && defect == null) {
             runOnce();
         }

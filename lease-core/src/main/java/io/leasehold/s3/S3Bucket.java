@@ -15,7 +15,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 /**
  * Objects as versioned values, with the ETag as the version. No write is sent before the server has passed the probe.
  */
-final class S3Bucket implements VersionedStore {
+final class S3Bucket implements VersionedStore, Hazard.Source {
     private final TimeLimit limit;
     private final S3Requests requests;
     private final ConditionProbe probe;
@@ -34,24 +34,33 @@ final class S3Bucket implements VersionedStore {
     @Override
     public @Nullable String write(String key, byte[] bytes, @Nullable String expectedVersion)
             throws IOException, InterruptedException {
-        requireUsable(key);
+        Hazard hazard = probe.hazard().orElse(null);
+        // A single instance writes no lease, and may still open the state to export it.
+        if (hazard != null && key.startsWith("leases/")) {
+            throw hazard.refusal();
+        }
         return requests.put(key, bytes, expectedVersion == null ? null : probe.ifMatch(expectedVersion));
     }
 
     @Override
     public void check(String key) throws IOException, InterruptedException {
         try {
-            requireUsable(key);
+            probe.requirePassed();
             probe.requireWritable(key);
         } catch (TimeLimit.Exceeded e) {
             throw limit.awaitCause(e);
         }
     }
 
-    private void requireUsable(String key) throws IOException, InterruptedException {
-        Hazard hazard = probe.hazard().orElse(null);
-        if (hazard != null && key.startsWith("leases/")) {
-            throw hazard.refusal();
+    @Override
+    public List<Hazard> hazards() throws LeaseStoreException {
+        try {
+            return probe.hazard().stream().toList();
+        } catch (IOException e) {
+            throw new LeaseStoreException("The server of " + location("") + " can't be checked", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new LeaseStoreException("The check of " + location("") + " was interrupted", e);
         }
     }
 
@@ -60,7 +69,6 @@ final class S3Bucket implements VersionedStore {
         return new State(name);
     }
 
-    /** Only reports a server that fails in a race, so that a single instance can export the checkpoints. */
     private final class State extends VersionedStateStore implements Hazard.Source {
         State(String name) {
             super(S3Bucket.this, name);
@@ -68,14 +76,7 @@ final class S3Bucket implements VersionedStore {
 
         @Override
         public List<Hazard> hazards() throws LeaseStoreException {
-            try {
-                return probe.hazard().stream().toList();
-            } catch (IOException e) {
-                throw new LeaseStoreException("The server of " + location() + " can't be checked", e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new LeaseStoreException("The check of " + location() + " was interrupted", e);
-            }
+            return S3Bucket.this.hazards();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.versioned;
 
+import io.leasehold.internal.Hazard;
 import io.leasehold.internal.MemberNames;
 import io.leasehold.internal.json.Json;
 import io.leasehold.store.ConditionalLeaseStore;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * A lease in one value of a {@link VersionedStore}. It remembers the last version, so a renewal is one write.
  * Thread-safe.
  */
-final class VersionedLeaseStore extends ConditionalLeaseStore {
+final class VersionedLeaseStore extends ConditionalLeaseStore implements Hazard.Source {
 
     private record Seen(LeaseSnapshot snapshot, @Nullable String version) {}
 
@@ -38,6 +39,11 @@ final class VersionedLeaseStore extends ConditionalLeaseStore {
     @Override
     public void check() throws LeaseStoreException {
         remember(VersionedCalls.check(store, key));
+    }
+
+    @Override
+    public List<Hazard> hazards() throws LeaseStoreException {
+        return Hazard.of(store);
     }
 
     @Override

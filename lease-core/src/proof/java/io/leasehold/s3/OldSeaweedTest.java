@@ -3,6 +3,7 @@ package io.leasehold.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.internal.Hazard;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
@@ -22,7 +23,7 @@ class OldSeaweedTest {
 
         assertThatThrownBy(() -> {
                     for (int i = 0; i < INSTANCES; i++) {
-                        server.stores(Duration.ofMinutes(1)).lease("orders").check();
+                        Hazard.requireSafe(server.stores(Duration.ofMinutes(1)).lease("orders"));
                     }
                 })
                 .isInstanceOf(LeaseConfigurationException.class)

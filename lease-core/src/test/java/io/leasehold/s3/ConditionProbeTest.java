@@ -42,7 +42,7 @@ class ConditionProbeTest {
             return;
         }
         assertThatThrownBy(this::claimLease).hasMessageContaining("concurrent writes");
-        assertThat(server.takeRequests()).noneMatch(request -> request.startsWith("PUT leases/"));
+        assertThat(server.keys()).noneMatch(key -> key.startsWith("leases/"));
         // A single instance may still open the state.
         assertThat(Hazard.of(stores.state("orders"))).extracting(Hazard::kind).containsExactly(Hazard.Kind.UNSAFE);
         assertThat(stores.state("orders").open(1, "a", "lease-1").entries()).isEmpty();
@@ -64,7 +64,10 @@ class ConditionProbeTest {
             names = {"REFUSES_EVERY_IF_MATCH", "SENDS_NO_ETAG"})
     void aServerThatIgnoresAConditionFailsTheCheckAndGetsNoWrite(Defect defect) throws LeaseStoreException {
         server.have(defect);
-        assertThatThrownBy(lease::check)
+        assertThatThrownBy(() -> {
+                    lease.check();
+                    Hazard.requireSafe(lease);
+                })
                 .isInstanceOf(LeaseConfigurationException.class)
                 .hasMessageContainingAll("s3://leases/", "ignores the conditions", "Two instances could lead");
         assertWritesFail(defect);

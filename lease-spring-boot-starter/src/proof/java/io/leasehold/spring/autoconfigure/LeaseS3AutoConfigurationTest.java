@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.DefaultApplicationArguments;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -97,6 +99,21 @@ class LeaseS3AutoConfigurationTest {
         assertLeads(withClientBean()
                 .withPropertyValues("lease.store=file", "lease.file.path=" + directory, "lease.state.store=s3"));
         assertThat(server.keys()).contains("leasehold/states/orders").doesNotContain("leasehold/leases/orders");
+    }
+
+    @Test
+    void aServerThatFailsInARaceIsRefusedButItsStateCanBeExported() {
+        ApplicationContextRunner service =
+                withClientBean().withBean(ApplicationArguments.class, DefaultApplicationArguments::new);
+        Service.commit(service);
+        server.have(FakeS3.Defect.COMPARES_BEFORE_IT_LOCKS);
+
+        assertRefused(service, "concurrent writes");
+        assertRefused(
+                service.withPropertyValues("lease.store=file", "lease.file.path=" + directory, "lease.state.store=s3"),
+                "concurrent writes");
+
+        Service.assertResumes(service.withPropertyValues("lease.store=none", "lease.state.store=s3"));
     }
 
     @Test

@@ -87,8 +87,8 @@ public final class PoolSchemas implements BeanPostProcessor {
             throw new LeaseConfigurationException(
                     "HikariCP doesn't commit the schema of the lease's pool, because auto-commit is off. A rollback, as in"
                             + " Leasehold's checks, would undo it, so the pool's connections would use different tables.",
-                    "Set the pool's connectionInitSql to: set search_path = " + HikariPools.uncommittedSchema(pool)
-                            + ", public; commit." + STEPS);
+                    "Create the pool with new HikariDataSource() and its setters, and don't use it in its @Bean method, so that the starter can correct it."
+                            + STEPS);
         }
     }
 
