@@ -30,7 +30,8 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>connect-file</artifactId>
-        <version>${kafka.version}</version>
+        <!-- The recipe uses none of its connectors. -->
+        <version>4.3.2</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>

@@ -67,9 +67,17 @@ class BootVersionLibrariesCheck {
                         dependency.getTargetClass().getBaseComponentType().getName())
                 .filter(name -> !name.startsWith("io.leasehold.") && !ClassUtils.isPresent(name, null));
         Stream<String> members = type.getAccessesFromSelf().stream()
-                .filter(access -> !access.getTargetOwner().isArray() && !exists(access))
+                .filter(access -> !access.getTargetOwner().isArray() && !isOfObject(access) && !exists(access))
                 .map(access -> access.getTarget().getFullName());
         return Stream.concat(classes, members);
+    }
+
+    /** The compiler calls these methods through an interface that doesn't declare them. */
+    private static boolean isOfObject(JavaAccess<?> access) {
+        return access.getTargetOwner().isInterface()
+                && access.getTarget()
+                        .getFullName()
+                        .matches(".*\\.((toString|getClass|hashCode)\\(\\)|equals\\(java\\.lang\\.Object\\))");
     }
 
     /** The JVM also links by the return type. */
