@@ -30,6 +30,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.util.FileSystemUtils;
 import org.springframework.util.StringUtils;
 
 /** Starts instances of the application "orders" on stores that no other test uses. */
@@ -97,9 +98,12 @@ final class ConfiguredInstances implements AutoCloseable {
 
     private RedisServer redis() throws IOException {
         if (redis == null) {
+            // The test's own directory has to stay empty for a lease.
+            Path data = Files.createTempDirectory("redis");
+            opened.push(() -> FileSystemUtils.deleteRecursively(data));
             redis = new RedisServer();
             opened.push(redis);
-            redis.startSynced(Files.createDirectory(directory.resolve("redis")));
+            redis.startSynced(data);
         }
         return redis;
     }

@@ -17,6 +17,9 @@ final class Warnings {
     /** The first test that uses files on Windows gets this one. */
     private static final String OF_WINDOWS = "the file store is only for development";
 
+    /** The temporary directory may be in a container or in memory. */
+    private static final Pattern OF_THE_MOUNT = Pattern.compile("LeaseDirectoryCheck.*elsewhere can't see it");
+
     private Warnings() {}
 
     static List<String> in(CapturedOutput output) {
@@ -24,6 +27,7 @@ final class Warnings {
                 .lines()
                 .filter(WARNING_OR_ADVICE.asPredicate())
                 .filter(OF_A_SLOW_MACHINE.asPredicate().negate())
+                .filter(OF_THE_MOUNT.asPredicate().negate())
                 .filter(line -> !line.contains(OF_WINDOWS))
                 .toList();
     }
