@@ -184,6 +184,25 @@ class LostDataTest {
     }
 
     @Test
+    void aRunningInstanceBeginsNothingAfterAllLeasesAndRecordsWereLost() {
+        World world = world(2, 1, Mode.RECORDS);
+        SimulatedInstance instance = world.instances.get(0);
+        instance.freeze();
+        world.rounds(2 * World.TTL);
+        world.member(0).delete();
+        world.record(0).delete();
+        world.record(1).delete();
+
+        instance.thaw();
+        world.rounds(2 * ENOUGH);
+
+        assertThat(instance.held()).isEmpty();
+        assertThat(instance.rebalancer.problems())
+                .extracting(PartitionProblem::partition, PartitionProblem::kind)
+                .containsExactly(tuple(0, Kind.CHECKPOINTS_LOST), tuple(1, Kind.CHECKPOINTS_LOST));
+    }
+
+    @Test
     void anAssignmentThatIsSetBackWaitsForTheWorkerOfTheLostOne() {
         World world = pair(Mode.SHARED);
         SimulatedInstance first = world.instances.get(0);
