@@ -235,7 +235,9 @@ class ContainerSupervisorTest {
         pollAfter(1000);
         pollAfter(1);
 
-        assertThat(group.status().startFailure()).contains("attempt 2 of 3", "IllegalStateException");
+        assertThat(group.status().startFailure())
+                .contains("attempt 2 of 3", "IllegalStateException")
+                .doesNotContain("no such topic");
         assertThat(container.isRunning()).isFalse();
     }
 
