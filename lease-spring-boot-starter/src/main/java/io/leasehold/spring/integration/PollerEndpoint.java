@@ -77,21 +77,34 @@ final class PollerEndpoint extends InboundEndpoint {
     }
 
     /**
-     * From version 7.2.1, Spring Integration ends a poll when a closing context stops the poller. The items that the source
-     * has marked for all instances would be lost, so this handles them, within the limits of the poll and of the stop.
+     * From version 7.2.1, Spring Integration ends a poll when a closing context stops the poller. This handles the queued items
+     * that the source has marked for all instances, until the drain timeout. It never lets the source fetch and mark others.
      */
     private void finishIfStopped() {
-        if (poller.isActive() || RiskySource.of(sourceOf(poller)) == null || !SharedMarks.areSetBy(sourceOf(poller))) {
+        if (poller.isActive() || !group.isContextClosed()) {
+            return;
+        }
+        Object source = sourceOf(poller);
+        if (RiskySource.of(source) == null || !SharedMarks.areSetBy(source)) {
             return;
         }
         Method next =
                 Objects.requireNonNull(ReflectionUtils.findMethod(AbstractPollingEndpoint.class, "pollForMessage"));
         ReflectionUtils.makeAccessible(next);
-        long count = 1;
-        while ((poller.getMaxMessagesPerPoll() < 0 || count < poller.getMaxMessagesPerPoll())
-                && group.followedLease().isHeld()
-                && ReflectionUtils.invokeMethod(next, poller) != null) {
-            count++;
+        // The stop's interrupt would fail each item.
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            boolean hasReceived = true;
+            while (hasReceived
+                    && poller.getMaxMessagesPerPoll() != 0
+                    && SharedMarks.isNextQueuedIn(source)
+                    && group.followedLease().isHeld()) {
+                hasReceived = ReflectionUtils.invokeMethod(next, poller) != null;
+            }
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

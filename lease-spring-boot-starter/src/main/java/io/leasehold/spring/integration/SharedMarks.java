@@ -4,6 +4,7 @@ import static io.leasehold.spring.integration.InboundEndpoint.isFrom;
 
 import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.Collection;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.metadata.MetadataStore;
@@ -24,6 +25,21 @@ final class SharedMarks {
                     .anyMatch(path -> isShared(PrivateFields.read(source, path)));
         }
         return isFrom(source, "mail");
+    }
+
+    /** Whether the source's next receive takes an item that it has already found, without looking for others. */
+    static boolean isNextQueuedIn(Object source) {
+        return !Boolean.TRUE.equals(PrivateFields.read(source, "scanEachPoll"))
+                && Stream.of("toBeReceived", "fileSource.toBeReceived", "synchronizer.fetchCache", "mailQueue")
+                        .anyMatch(path -> hasItems(PrivateFields.read(source, path)));
+    }
+
+    private static boolean hasItems(@Nullable Object queue) {
+        return switch (queue) {
+            case Collection<?> items -> !items.isEmpty();
+            case Map<?, ?> byDirectory -> !byDirectory.isEmpty();
+            case null, default -> false;
+        };
     }
 
     private static boolean isShared(@Nullable Object filter) {

@@ -303,6 +303,37 @@ class PollersTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownFinishesTheAcceptedFilesWithoutAnInterruptAndAcceptsNoOthers(boolean withExecutor, @TempDir Path path)
+            throws IOException {
+        int limit = 10;
+        Consumer<Object> handler = file -> {
+            boolean isInterrupted = Thread.currentThread().isInterrupted();
+            hold.pass();
+            handled.add(isInterrupted ? "interrupted" : file);
+        };
+        PollerSpec spec = Pollers.fixedDelay(5).maxMessagesPerPoll(limit);
+        try (SteppedLeader leader = withExecutor
+                ? new SteppedLeader(Flows.inExecutor(directory(path), spec, handler))
+                : Flows.lead(directory(path), spec, handler)) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            Files.createFile(path.resolve("late"));
+            leader.begin(Stop.SHUTDOWN);
+            await().until(() -> !poller.isRunning());
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(60);
+            assertThat(sharedStore().get(path.resolve("late").toString())).isNull();
+            assertThat(sharedStore().get(path.resolve("order-0").toString())).isNotNull();
+            // Before version 7.2.1, Spring Integration itself goes on with the interrupted thread, up to the limit.
+            assertThat(handled.subList(limit, 60)).doesNotContain("interrupted");
+        }
+    }
+
     @Test
     void aPollOfQueuedFilesIsCutOffAtTheDrainTimeoutWithAWarning(@TempDir Path path, CapturedOutput log)
             throws IOException {
