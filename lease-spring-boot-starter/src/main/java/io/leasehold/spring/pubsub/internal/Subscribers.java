@@ -91,6 +91,7 @@ final class Subscribers extends ApiService.Listener {
 
     @Override
     public void failed(State from, Throwable cause) {
+        LOG.warn("A subscriber of {} has ended", subscription, cause);
         stop();
     }
 
