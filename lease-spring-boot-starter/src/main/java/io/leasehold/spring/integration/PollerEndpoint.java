@@ -77,8 +77,8 @@ final class PollerEndpoint extends InboundEndpoint {
     }
 
     /**
-     * From version 7.2.1, Spring Integration ends a poll when a closing context stops the poller. This handles the queued items
-     * that the source has marked for all instances, until the drain timeout. It never lets the source fetch and mark others.
+     * Handles the items that the source has queued and marked for all instances, until the drain timeout. It fetches no new
+     * items. Without this, a shutdown would lose them, because Spring Integration 7.2.1 ends a poll when its poller stops.
      */
     private void finishIfStopped() {
         if (poller.isActive() || !group.isContextClosed()) {
@@ -88,24 +88,29 @@ final class PollerEndpoint extends InboundEndpoint {
         if (RiskySource.of(source) == null || !SharedMarks.areSetBy(source)) {
             return;
         }
-        Method next =
-                Objects.requireNonNull(ReflectionUtils.findMethod(AbstractPollingEndpoint.class, "pollForMessage"));
-        ReflectionUtils.makeAccessible(next);
         // The stop's interrupt would fail each item.
         boolean wasInterrupted = Thread.interrupted();
         try {
-            boolean hasReceived = true;
-            while (hasReceived
-                    && poller.getMaxMessagesPerPoll() != 0
+            while (poller.getMaxMessagesPerPoll() != 0
                     && SharedMarks.isNextQueuedIn(source)
                     && group.followedLease().isHeld()) {
-                hasReceived = ReflectionUtils.invokeMethod(next, poller) != null;
+                if (!pollOnce()) {
+                    break;
+                }
             }
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** Receives and handles one message, with the poller's advice chain. Returns false if there was none. */
+    private boolean pollOnce() {
+        Method poll =
+                Objects.requireNonNull(ReflectionUtils.findMethod(AbstractPollingEndpoint.class, "pollForMessage"));
+        ReflectionUtils.makeAccessible(poll);
+        return ReflectionUtils.invokeMethod(poll, poller) != null;
     }
 
     /** Whether the poller's stop has interrupted this thread. It can't reach the threads that a scheduler starts for each task. */
