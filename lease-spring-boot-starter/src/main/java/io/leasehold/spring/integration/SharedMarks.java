@@ -27,7 +27,7 @@ final class SharedMarks {
         return isFrom(source, "mail");
     }
 
-    /** Whether the source's next receive takes an item that it has already found, without looking for others. */
+    /** Whether the next receive takes an item from the source's queue, instead of fetching new items. */
     static boolean isNextQueuedIn(Object source) {
         return !Boolean.TRUE.equals(PrivateFields.read(source, "scanEachPoll"))
                 && Stream.of("toBeReceived", "fileSource.toBeReceived", "synchronizer.fetchCache", "mailQueue")

@@ -91,7 +91,7 @@ final class Subscribers extends ApiService.Listener {
 
     @Override
     public void failed(State from, Throwable cause) {
-        LOG.warn("A subscriber of {} has ended", subscription, cause);
+        LOG.warn("A subscriber for the subscription {} has failed", subscription, cause);
         stop();
     }
 
