@@ -77,8 +77,8 @@ final class PollerEndpoint extends InboundEndpoint {
     }
 
     /**
-     * Handles the items that the source has queued and marked for all instances, until the drain timeout. It fetches no new
-     * items. Without this, a shutdown would lose them, because Spring Integration 7.2.1 ends a poll when its poller stops.
+     * Lets a poll without a limit finish the items that its source has queued and marked for all instances, until the drain
+     * timeout. A shutdown would otherwise lose them, because Spring Integration 7.2.1 ends a poll when its poller stops.
      */
     private void finishIfStopped() {
         if (poller.isActive() || !group.isContextClosed()) {
@@ -91,7 +91,7 @@ final class PollerEndpoint extends InboundEndpoint {
         // The stop's interrupt would fail each item.
         boolean wasInterrupted = Thread.interrupted();
         try {
-            while (poller.getMaxMessagesPerPoll() != 0
+            while (poller.getMaxMessagesPerPoll() < 0
                     && SharedMarks.isNextQueuedIn(source)
                     && group.followedLease().isHeld()) {
                 if (!pollOnce()) {

@@ -2,6 +2,7 @@ package io.leasehold.spring.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.mockito.Mockito.mock;
 
 import io.leasehold.internal.Workers;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.SmartLifecycle;
@@ -307,13 +309,14 @@ class PollersTest {
     @ValueSource(booleans = {false, true})
     void aShutdownFinishesTheAcceptedFilesWithoutAnInterruptAndAcceptsNoOthers(boolean withExecutor, @TempDir Path path)
             throws IOException {
-        int limit = 10;
+        assumeFalse(
+                SpringBootVersion.getVersion().startsWith("3."), "There, Spring Integration itself continues the poll");
         Consumer<Object> handler = file -> {
             boolean isInterrupted = Thread.currentThread().isInterrupted();
             hold.pass();
             handled.add(isInterrupted ? "interrupted" : file);
         };
-        PollerSpec spec = Pollers.fixedDelay(5).maxMessagesPerPoll(limit);
+        PollerSpec spec = unlimited();
         try (SteppedLeader leader = withExecutor
                 ? new SteppedLeader(Flows.inExecutor(directory(path), spec, handler))
                 : Flows.lead(directory(path), spec, handler)) {
@@ -329,8 +332,24 @@ class PollersTest {
             assertThat(handled).hasSize(60);
             assertThat(sharedStore().get(path.resolve("late").toString())).isNull();
             assertThat(sharedStore().get(path.resolve("order-0").toString())).isNotNull();
-            // Before version 7.2.1, Spring Integration itself goes on with the interrupted thread, up to the limit.
-            assertThat(handled.subList(limit, 60)).doesNotContain("interrupted");
+            assertThat(handled).doesNotContain("interrupted");
+        }
+    }
+
+    /** Further messages could fail in the closing context, or block in a full channel. */
+    @Test
+    void aShutdownDoesNotExtendAPollBeyondItsLimit(@TempDir Path path) throws IOException {
+        try (SteppedLeader leader =
+                Flows.lead(directory(path), Pollers.fixedDelay(5).maxMessagesPerPoll(1), this::handleAfterHold)) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            leader.begin(Stop.SHUTDOWN);
+            await().until(() -> !poller.isRunning());
+
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(1);
         }
     }
 
