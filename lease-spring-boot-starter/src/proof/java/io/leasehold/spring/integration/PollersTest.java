@@ -133,6 +133,15 @@ class PollersTest {
         return store;
     }
 
+    /** Lets the blocked handler continue only after the closing context has stopped the poller. */
+    private void shutDownAndOpenHold(SteppedLeader leader) {
+        SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+        leader.begin(Stop.SHUTDOWN);
+        await().until(() -> !poller.isRunning());
+        hold.open();
+        leader.awaitStopped();
+    }
+
     private void handleAfterHold(Object item) {
         hold.pass();
         handled.add(item);
@@ -309,8 +318,7 @@ class PollersTest {
     @ValueSource(booleans = {false, true})
     void aShutdownFinishesTheAcceptedFilesWithoutAnInterruptAndAcceptsNoOthers(boolean withExecutor, @TempDir Path path)
             throws IOException {
-        assumeFalse(
-                SpringBootVersion.getVersion().startsWith("3."), "There, Spring Integration itself continues the poll");
+        assumeFalse(SpringBootVersion.getVersion().startsWith("3."), "Spring Integration 6 continues the poll itself");
         Consumer<Object> handler = file -> {
             boolean isInterrupted = Thread.currentThread().isInterrupted();
             hold.pass();
@@ -320,15 +328,11 @@ class PollersTest {
         try (SteppedLeader leader = withExecutor
                 ? new SteppedLeader(Flows.inExecutor(directory(path), spec, handler))
                 : Flows.lead(directory(path), spec, handler)) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
             hold.awaitBlocked();
             Files.createFile(path.resolve("late"));
-            leader.begin(Stop.SHUTDOWN);
-            await().until(() -> !poller.isRunning());
 
-            hold.open();
+            shutDownAndOpenHold(leader);
 
-            leader.awaitStopped();
             assertThat(handled).hasSize(60);
             assertThat(sharedStore().get(path.resolve("late").toString())).isNull();
             assertThat(sharedStore().get(path.resolve("order-0").toString())).isNotNull();
@@ -341,14 +345,10 @@ class PollersTest {
     void aShutdownDoesNotExtendAPollBeyondItsLimit(@TempDir Path path) throws IOException {
         try (SteppedLeader leader =
                 Flows.lead(directory(path), Pollers.fixedDelay(5).maxMessagesPerPoll(1), this::handleAfterHold)) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
             hold.awaitBlocked();
-            leader.begin(Stop.SHUTDOWN);
-            await().until(() -> !poller.isRunning());
 
-            hold.open();
+            shutDownAndOpenHold(leader);
 
-            leader.awaitStopped();
             assertThat(handled).hasSize(1);
         }
     }
@@ -470,14 +470,10 @@ class PollersTest {
         PollerSpec once = Pollers.fixedDelay(Duration.ofDays(1));
         try (SteppedLeader leader = new SteppedLeader(
                 scheduler.andThen(Flows.polling(table(hold::passInterruptibly), once, this::addRows)))) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
             hold.awaitBlocked();
-            leader.begin(Stop.SHUTDOWN);
-            await().until(() -> !poller.isRunning());
 
-            hold.open();
+            shutDownAndOpenHold(leader);
 
-            leader.awaitStopped();
             assertThat(handled).hasSize(5).hasSize(markedRows());
             assertThat(log).doesNotContain(CUT_OFF);
         }
@@ -490,14 +486,10 @@ class PollersTest {
             handled.add(file);
         };
         try (SteppedLeader leader = new SteppedLeader(Flows.inExecutor(directory(path), unlimited(), handler))) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
             hold.awaitBlocked();
-            leader.begin(Stop.SHUTDOWN);
-            await().until(() -> !poller.isRunning());
 
-            hold.open();
+            shutDownAndOpenHold(leader);
 
-            leader.awaitStopped();
             assertThat(handled).hasSize(60);
             assertThat(log).doesNotContain(CUT_OFF);
         }
