@@ -10,6 +10,7 @@ public final class FakeContainer implements SmartLifecycle {
     private final String name;
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private volatile Runnable onStart = () -> {};
+    private volatile Runnable beforeStop = () -> {};
     private volatile Consumer<Runnable> onStop = Runnable::run;
     private volatile boolean running;
 
@@ -19,6 +20,12 @@ public final class FakeContainer implements SmartLifecycle {
 
     public FakeContainer onStart(Runnable action) {
         onStart = action;
+        return this;
+    }
+
+    /** The action runs within the stop, while the container still counts as running. */
+    public FakeContainer beforeStop(Runnable action) {
+        beforeStop = action;
         return this;
     }
 
@@ -52,6 +59,7 @@ public final class FakeContainer implements SmartLifecycle {
     @Override
     public void stop(Runnable callback) {
         calls.add("stop");
+        beforeStop.run();
         running = false;
         onStop.accept(() -> {
             calls.add("stopped");

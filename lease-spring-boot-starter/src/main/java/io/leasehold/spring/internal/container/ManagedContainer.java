@@ -220,9 +220,6 @@ final class ManagedContainer {
             stopped.complete(null);
             return stopped;
         }
-        synchronized (this) {
-            currentStop = stopped;
-        }
         try {
             container.stop(() -> {
                 started = false;
@@ -233,6 +230,10 @@ final class ManagedContainer {
             LOG.warn("Listener {} could not be stopped; retrying", container.name(), e);
             started = container.isRunning();
             stopped.complete(null);
+        }
+        // Only after the call, because a container that still runs during it hasn't been restarted.
+        synchronized (this) {
+            currentStop = stopped;
         }
         return stopped;
     }

@@ -8,17 +8,22 @@ import io.leasehold.spring.Internals;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.work.FailureStreak;
 import io.leasehold.spring.support.FakeContainer;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 class ManagedContainerTest {
     private final FakeContainer fake = new FakeContainer("fake");
-    private final Executor sameThread = Runnable::run;
-    private final ManagedContainer container = new ManagedContainer(
-            Internals.adapterOf(new ListenerContainer("fake", fake)),
-            sameThread,
-            new FailureStreak(LeaseSettings.builder("orders").build(), 1, TestClock.stopped()));
+    private final ManagedContainer container = managedOn(Runnable::run);
+
+    private ManagedContainer managedOn(Executor workers) {
+        return new ManagedContainer(
+                Internals.adapterOf(new ListenerContainer("fake", fake)),
+                workers,
+                new FailureStreak(LeaseSettings.builder("orders").build(), 1, TestClock.stopped()));
+    }
 
     @Test
     void aStartNeverPrecedesTheEndOfTheStopBeforeIt() {
@@ -63,6 +68,21 @@ class ManagedContainerTest {
         container.stop();
         container.stop();
         assertThat(fake.calls()).containsExactly("start", "stop");
+    }
+
+    @Test
+    void aStopThatHasOnlyJustBegunIsNotTakenForARestart() throws InterruptedException {
+        BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+        ManagedContainer queued = managedOn(tasks::add);
+        fake.beforeStop(queued::stop).onStop(callback -> {}).start();
+        queued.stop();
+
+        while (!tasks.isEmpty()) {
+            tasks.take().run();
+        }
+
+        assertThat(fake.calls()).containsExactly("start", "stop");
+        assertThat(queued.isQuiet()).isFalse();
     }
 
     @Test
