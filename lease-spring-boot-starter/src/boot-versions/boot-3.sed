@@ -22,5 +22,5 @@ s/operator\.start\(/operator.run(/
 # FromSpringIntegrationTest, for Spring Integration 6
 s/JdbcLockRegistry\(repository, .*\)/JdbcLockRegistry(repository)/
 
-# PollersTest and RiskySourcesTest, for Spring Integration 6
+# The tests of pollers, for Spring Integration 6
 s/integration\.(file|jdbc|mail)\.inbound\./integration.\1./

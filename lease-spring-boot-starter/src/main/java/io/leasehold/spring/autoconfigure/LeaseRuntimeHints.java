@@ -4,8 +4,10 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
@@ -74,8 +76,29 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.data.redis.stream.StreamPollTask#pollState",
             "org.springframework.data.redis.stream.StreamPollTask#readFunction",
             "org.springframework.data.redis.stream.StreamPollTask$PollState#consumer",
-            "org.springframework.integration.context.IntegrationObjectSupport#taskScheduler",
+            "org.springframework.integration.endpoint.AbstractPollingEndpoint#adviceChain",
             "org.springframework.integration.endpoint.AbstractPollingEndpoint#taskExecutor",
+            "org.springframework.integration.feed.inbound.FeedEntryMessageSource#entries",
+            "org.springframework.integration.feed.inbound.FeedEntryMessageSource#lastTime",
+            "org.springframework.integration.feed.inbound.FeedEntryMessageSource#metadataKey",
+            "org.springframework.integration.feed.inbound.FeedEntryMessageSource#metadataStore",
+            "org.springframework.integration.file.DefaultDirectoryScanner#filter",
+            "org.springframework.integration.file.FileReadingMessageSource#scanner",
+            "org.springframework.integration.file.FileReadingMessageSource#toBeReceived",
+            "org.springframework.integration.file.filters.AbstractPersistentAcceptOnceFileListFilter#store",
+            "org.springframework.integration.file.filters.CompositeFileListFilter#fileFilters",
+            "org.springframework.integration.file.inbound.FileReadingMessageSource#directoryExpression",
+            "org.springframework.integration.file.inbound.FileReadingMessageSource#scanner",
+            "org.springframework.integration.file.inbound.FileReadingMessageSource#toBeReceived",
+            "org.springframework.integration.file.inbound.FileReadingMessageSource$DirFile#file",
+            "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizer#deleteRemoteFiles",
+            "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizer#fetchCache",
+            "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizer#filter",
+            "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizingMessageSource#fileSource",
+            "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizingMessageSource#synchronizer",
+            "org.springframework.integration.mail.MailReceivingMessageSource#mailQueue",
+            "org.springframework.integration.mail.inbound.MailReceivingMessageSource#mailQueue",
+            "org.springframework.integration.util.ErrorHandlingTaskExecutor#errorHandler",
             "org.springframework.jms.listener.AbstractPollingMessageListenerContainer#transactionManager");
 
     /** Types that the starter calls by reflection, because they differ between versions of Spring Boot. */
@@ -127,6 +150,8 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "org.springframework.integration.endpoint.AbstractPollingEndpoint",
                 type -> type.withMethod("pollForMessage", List.of(), ExecutableMode.INVOKE));
+        // A poller proxies its task once it has an advice.
+        hints.proxies().registerJdkProxy(AopProxyUtils.completeJdkProxyInterfaces(Callable.class));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));
         registerFields(reflection, LeaseProperties.Named.class);
     }

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
@@ -67,27 +66,27 @@ final class EndpointCatalog implements ListenerSource {
                 members.put(name, ofFlow);
             }
         });
-        return update(members, endpoints.keySet()).stream();
+        return update(members, endpoints).stream();
     }
 
     private synchronized List<EndpointGroup> update(
-            Map<String, List<AbstractEndpoint>> members, Set<String> endpoints) {
-        members.forEach((name, ofGroup) ->
-                groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints.contains(name))));
+            Map<String, List<AbstractEndpoint>> members, Map<String, AbstractEndpoint> endpoints) {
+        members.forEach(
+                (name, ofGroup) -> groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints)));
         // A flow can be removed at runtime, and the next term must not start its endpoints.
         groups.forEach((name, group) -> group.setEndpoints(members.getOrDefault(name, List.of())));
         groups.values().removeIf(group -> group.endpoints().isEmpty() && !group.isFollowed());
         return List.copyOf(groups.values());
     }
 
-    private EndpointGroup create(String name, AbstractEndpoint first, boolean isEndpoint) {
+    private EndpointGroup create(String name, AbstractEndpoint first, Map<String, AbstractEndpoint> endpoints) {
         if (name.startsWith(ListenerNames.ROLE)) {
             return new IntegrationEndpoints(name.substring(ListenerNames.ROLE.length()), first, context);
         }
-        boolean matchesWildcard = isEndpoint
+        boolean matchesWildcard = endpoints.containsKey(name)
                 && first.getRole() == null
                 && first.isAutoStartup()
-                && !InboundEndpoint.isLocal(first)
+                && (!InboundEndpoint.isLocal(first) || SocketClients.onlyReads(first, endpoints.values()))
                 && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,6 +115,14 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         return sources.values();
     }
 
+    final Stream<PollerEndpoint> pollers() {
+        return sources().stream().filter(PollerEndpoint.class::isInstance).map(PollerEndpoint.class::cast);
+    }
+
+    final boolean delaysShutdown() {
+        return stopping && isContextClosed() && pollers().anyMatch(PollerEndpoint::delaysShutdown);
+    }
+
     /** Returns the startup warnings about risks that the guard can't remove. */
     List<String> warnings() {
         return sources().stream()
@@ -124,10 +133,12 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
 
     @Override
     public void check(SetupProblems problems) {
-        endpoints.stream()
-                .filter(InboundEndpoint::isInbound)
-                .forEach(endpoint ->
-                        WrappedContainers.check(String.valueOf(endpoint.getBeanName()), endpoint, context, problems));
+        for (AbstractEndpoint endpoint : endpoints) {
+            if (InboundEndpoint.isInbound(endpoint)) {
+                WrappedContainers.check(String.valueOf(endpoint.getBeanName()), endpoint, context, problems);
+                UnsafeAdapters.check(endpoint, problems);
+            }
+        }
     }
 
     @Override
@@ -223,6 +234,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
             }
             // Asks every poller, because each one ends its own poll when its time is up.
             waitWhile(() -> pollers.stream().map(PollerEndpoint::delaysStop).reduce(false, Boolean::logicalOr));
+            pollers.forEach(PollerEndpoint::settleBacklog);
             awaitQuiet();
             paused.keySet().forEach(this::stop);
         } finally {

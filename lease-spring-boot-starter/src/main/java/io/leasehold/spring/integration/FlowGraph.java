@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +21,7 @@ import org.springframework.integration.router.RecipientListRouter;
 import org.springframework.integration.support.management.MappingMessageRouterManagement;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.MessageHandler;
+import org.springframework.messaging.PollableChannel;
 import org.springframework.messaging.core.DestinationResolutionException;
 
 /** A snapshot of the links between channels. It omits routes that are chosen at runtime or by application code. */
@@ -73,14 +75,23 @@ final class FlowGraph {
 
     /** The channel, and all channels that its messages can reach. */
     Set<MessageChannel> downstreamOf(MessageChannel first) {
+        return reach(first, channel -> true);
+    }
+
+    /** Like {@link #downstreamOf}, but it ends at each queue, which takes a message even if its consumer is stopped. */
+    Set<MessageChannel> upToQueues(MessageChannel first) {
+        return reach(first, channel -> !(channel instanceof PollableChannel));
+    }
+
+    private Set<MessageChannel> reach(MessageChannel first, Predicate<MessageChannel> passes) {
         Set<MessageChannel> reached = new LinkedHashSet<>();
-        visit(first, reached);
+        visit(first, passes, reached);
         return reached;
     }
 
-    private void visit(MessageChannel channel, Set<MessageChannel> reached) {
-        if (reached.add(channel)) {
-            next.getOrDefault(channel, Set.of()).forEach(following -> visit(following, reached));
+    private void visit(MessageChannel channel, Predicate<MessageChannel> passes, Set<MessageChannel> reached) {
+        if (reached.add(channel) && passes.test(channel)) {
+            next.getOrDefault(channel, Set.of()).forEach(following -> visit(following, passes, reached));
         }
     }
 

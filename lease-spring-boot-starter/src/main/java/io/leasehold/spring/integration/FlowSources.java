@@ -166,12 +166,19 @@ final class FlowSources implements Receiver.Finder {
                     : byName(group != null ? group : PrivateFields.read(source, "consumerFactory.configs[group.id]"));
         }
         if (isFrom(source, "jdbc", "file", "mail", "jpa", "mongodb", "feed", "jmx", "resource")) {
-            boolean takes = SharedMarks.areSetBy(source)
+            boolean takes = isFrom(source, "mail")
+                    || (isFrom(source, "file") && hasSharedFilter(source))
+                    || PrivateFields.read(source, "updateSql") != null
                     || Boolean.TRUE.equals(PrivateFields.read(source, "jpaExecutor.deleteAfterPoll"))
                     || PrivateFields.read(source, "updateExpression") != null;
             return takes ? Delivery.SHARED : Delivery.OWN_COPY;
         }
         return Delivery.UNKNOWN;
+    }
+
+    private static boolean hasSharedFilter(Object source) {
+        return Stream.of("scanner.filter", "synchronizer.filter", "filter")
+                .anyMatch(path -> FileFilters.at(source, path).areShared());
     }
 
     private Delivery byName(@Nullable Object destination) {

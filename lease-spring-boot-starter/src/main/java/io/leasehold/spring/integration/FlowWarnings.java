@@ -40,7 +40,6 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         List<EndpointGroup> followed = sources.followedGroups();
         Set<String> following = sources.following();
         followed.forEach(group -> checkGroup(group, tracer.graph(), following));
-        followed.forEach(group -> checkPollers(group, followed));
         if (!tracer.skippable().isEmpty()) {
             Set<String> unknown = sources.all(tracer.graph()).stream()
                     .filter(source -> !source.follows() && FlowSources.isUnknownAdapter(source))
@@ -74,20 +73,6 @@ final class FlowWarnings implements ApplicationListener<ContextRefreshedEvent> {
         group.endpoints().forEach(own -> group.outsideSources().remove(String.valueOf(own.getBeanName())));
         group.outsideSources().remove(group.name());
         warnings.forEach(warning -> LOG.warn("Listener {} follows the lease. {}", group.name(), warning));
-    }
-
-    /** The containers of a lease stop in parallel, and these pollers can't return an item that finds no consumer. */
-    private static void checkPollers(EndpointGroup group, List<EndpointGroup> followed) {
-        followed.stream()
-                .flatMap(other -> other.sources().stream())
-                .filter(PollerEndpoint.class::isInstance)
-                .map(InboundEndpoint::name)
-                .filter(group.outsideSources()::contains)
-                .forEach(name -> LOG.warn(
-                        "Listener {} follows the lease. It doesn't wait for its poller '{}', so a hand-over can lose that"
-                                + " poller's last items. Give the poller and its consumers the same role",
-                        group.name(),
-                        name));
     }
 
     private static boolean changesThread(MessageChannel channel) {

@@ -1,7 +1,6 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,7 +50,7 @@ class InboundEndpoint {
             // A broker redelivers a refused message, and a reactive poller has no guard.
             if (!isFrom(source, "amqp", "kafka")
                     && !(channelOf(poller) instanceof ReactiveStreamsSubscribableChannel)) {
-                return new PollerEndpoint(poller, group, LeaseRuntime.of(context));
+                return new PollerEndpoint(poller, group, context);
             }
         }
         if (isFrom(endpoint, "amqp")) {
@@ -77,11 +76,16 @@ class InboundEndpoint {
         return Stream.of(modules).anyMatch(module -> hasClass(bean, INTEGRATION + module + "."));
     }
 
+    /** Whether the class is Spring Integration's own, and not the application's subclass. */
+    static boolean isBuiltIn(Object bean) {
+        return bean.getClass().getName().startsWith(INTEGRATION);
+    }
+
     static Object sourceOf(SourcePollingChannelAdapter poller) {
         return withoutProxies(poller.getMessageSource());
     }
 
-    private static Object withoutProxies(Object bean) {
+    static Object withoutProxies(Object bean) {
         Object target = AopProxyUtils.getSingletonTarget(bean);
         return target == null ? bean : withoutProxies(target);
     }
@@ -188,7 +192,7 @@ class InboundEndpoint {
     /** Called for each message that the endpoint sends. */
     void received(Message<?> message) {}
 
-    /** Called for a message that arrives during or after a stop. Returns true if it was given back to the source. */
+    /** Called for a message that arrives during or after a stop. Returns true or throws if it goes back to the source. */
     boolean tryGiveBackPrefetched(Message<?> message) {
         return false;
     }
@@ -196,15 +200,9 @@ class InboundEndpoint {
     /** Returns a startup warning about a risk that the guard can't remove, or null. */
     @Nullable
     String warning(boolean isBinding) {
-        if (isBinding) {
-            return "Its binder gets an exception for a refused message. Check that the binder redelivers the message";
-        }
-        // A poll without a limit empties the source's queue.
-        RiskySource risk = RiskySource.of(
-                endpoint instanceof SourcePollingChannelAdapter poller && poller.getMaxMessagesPerPoll() >= 0
-                        ? sourceOf(poller)
-                        : endpoint);
-        return risk == null ? null : risk.warning();
+        return isBinding
+                ? "Its binder gets an exception for a refused message. Check that the binder redelivers the message"
+                : null;
     }
 
     /** Called before the first start if a binder has created the endpoint. */

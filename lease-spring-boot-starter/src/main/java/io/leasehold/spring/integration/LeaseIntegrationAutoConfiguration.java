@@ -4,6 +4,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.leaderonly.CallerCheck;
+import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -43,6 +44,18 @@ final class LeaseIntegrationAutoConfiguration {
     @ConditionalOnMissingBean
     MemoryChannelCheck leaseMemoryChannelCheck(HandlerTracer tracer, FlowSources sources, CallerCheck calls) {
         return new MemoryChannelCheck(tracer, sources, calls);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    SplitFlowCheck leaseSplitFlowCheck(HandlerTracer tracer, FlowSources sources) {
+        return new SplitFlowCheck(tracer, sources);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    PollerShutdown leasePollerShutdown(FlowSources sources, ApplicationContext context) {
+        return new PollerShutdown(sources, LeaseRuntime.of(context));
     }
 
     @Bean

@@ -12,7 +12,6 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.core.NativeDetector;
@@ -73,10 +72,7 @@ final class MemoryChannelCheck implements SetupCheck {
     private static boolean mayKeepMessages(Source source) {
         AbstractEndpoint endpoint = source.endpoint();
         Object container = endpoint == null ? null : FlowSources.containerOf(endpoint);
-        boolean isAtMostOnce = PrivateFields.read(endpoint, "topics") instanceof Map<?, ?> qualities
-                && !qualities.isEmpty()
-                && qualities.values().stream().allMatch(Integer.valueOf(0)::equals);
-        return (source.delivery() != Delivery.OWN_COPY && !isAtMostOnce)
+        return (source.delivery() != Delivery.OWN_COPY && !UnsafeAdapters.isAtMostOnce(endpoint))
                 || PrivateFields.read(container, "containerProperties.topicPartitions") != null
                 || Boolean.TRUE.equals(PrivateFields.read(container, "subscriptionDurable"));
     }

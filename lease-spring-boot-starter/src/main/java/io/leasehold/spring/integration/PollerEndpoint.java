@@ -2,123 +2,105 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.integration.endpoint.AbstractPollingEndpoint;
+import org.springframework.context.ApplicationContext;
+import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
-import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ReflectionUtils;
+import org.springframework.messaging.MessagingException;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
- * The poller of a source that can't take a message back. A stop waits for its running polls, because the source may have marked an
- * item before the guard sees it, and a poll's transaction commits after the guard. Thread-safe.
+ * The poller of a source that has no broker to take a message back. While the term holds, an item that a poll has taken goes down
+ * its flow, unless it is certain that the next leader gets it. A stop has three steps:
+ *
+ * <ol>
+ *   <li>It admits no further receive, and waits for the running polls, including their commits.
+ *   <li>It gives the source's {@link Backlog} back where that is possible.
+ *   <li>It handles the queued items that no other instance would receive.
+ * </ol>
+ *
+ * <p>Thread-safe.
  */
 final class PollerEndpoint extends InboundEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PollerEndpoint.class);
-    private static final String EXECUTOR = "taskExecutor";
 
     private final SourcePollingChannelAdapter poller;
     private final EndpointGroup group;
+    private final ApplicationContext context;
     private final LeaseRuntime runtime;
+    private final PollerHooks hooks;
+    private final Backlog backlog;
     private final boolean marksItems;
+    private final MethodInterceptor advice = this::receive;
+    private final Supplier<List<QueueChannel>> queues = SingletonSupplier.of(this::findQueues);
 
     /** The threads of the running polls, each with the time from which its current receive or commit is limited. */
     private final Map<Thread, Long> polls = new HashMap<>();
 
-    private boolean goesOn;
-    private boolean cutOff;
-    private long stopNs;
+    /** True from the beginning of a stop until the next start. */
+    private volatile boolean stopped;
 
-    PollerEndpoint(SourcePollingChannelAdapter poller, EndpointGroup group, LeaseRuntime runtime) {
+    /** Whether the application had left the poller running when the stop began. */
+    private volatile boolean wasPolling;
+
+    /** True if the application has started the poller before it was found. */
+    private volatile boolean lacksAdvice;
+
+    private volatile long stopNs;
+    private volatile long progressNs;
+    private volatile @Nullable Thread finishing;
+
+    PollerEndpoint(SourcePollingChannelAdapter poller, EndpointGroup group, ApplicationContext context) {
         super(poller);
         this.poller = poller;
         this.group = group;
-        this.runtime = runtime;
+        this.context = context;
+        this.runtime = LeaseRuntime.of(context);
+        this.hooks = new PollerHooks(poller);
+        this.backlog = Backlog.of(sourceOf(poller));
         this.marksItems = isFrom(sourceOf(poller), "feed", "file", "jdbc", "jpa", "mail", "mongodb");
-        // The application can start a poller that it has added during the term.
-        beforeStart();
+        installHooks();
+        lacksAdvice = poller.isActive();
     }
 
-    /** Only the executor sees a whole poll. It has no public getter, and its setter would make the poller count as asynchronous. */
+    private void installHooks() {
+        hooks.aroundPolls(this::run);
+        hooks.aroundMessages(advice);
+    }
+
     @Override
-    synchronized void beforeStart() {
-        cutOff = false;
-        DirectFieldAccessor fields = new DirectFieldAccessor(poller);
-        Executor executor = (Executor) Objects.requireNonNull(fields.getPropertyValue(EXECUTOR));
-        if (!(executor instanceof CountingExecutor)) {
-            fields.setPropertyValue(EXECUTOR, new CountingExecutor(this, executor));
+    void beforeStart() {
+        if (!poller.isActive()) {
+            installHooks();
+            lacksAdvice = false;
+            backlog.dropStale();
         }
+        stopped = false;
     }
 
     /** Skips a poll that has waited in the executor's queue until the stop, or that is due after a freeze. */
-    private void run(Runnable poll, Thread scheduler) {
+    private void run(Runnable poll) {
         if (group.followedLease().isHeld() && begin()) {
-            boolean failed = true;
             try {
                 poll.run();
-                finishIfStopped();
-                failed = false;
             } finally {
-                end(scheduler, failed);
+                end();
             }
         }
-    }
-
-    /**
-     * Lets a poll without a limit finish the items that its source has queued and marked for all instances, until the drain
-     * timeout. A shutdown would otherwise lose them, because Spring Integration 7.2.1 ends a poll when its poller stops.
-     */
-    private void finishIfStopped() {
-        if (poller.isActive() || !group.isContextClosed()) {
-            return;
-        }
-        Object source = sourceOf(poller);
-        if (RiskySource.of(source) == null || !SharedMarks.areSetBy(source)) {
-            return;
-        }
-        // The stop's interrupt would fail each item.
-        boolean wasInterrupted = Thread.interrupted();
-        try {
-            while (poller.getMaxMessagesPerPoll() < 0
-                    && SharedMarks.isNextQueuedIn(source)
-                    && group.followedLease().isHeld()) {
-                if (!pollOnce()) {
-                    break;
-                }
-            }
-        } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    /** Receives and handles one message, with the poller's advice chain. Returns false if there was none. */
-    private boolean pollOnce() {
-        Method poll =
-                Objects.requireNonNull(ReflectionUtils.findMethod(AbstractPollingEndpoint.class, "pollForMessage"));
-        ReflectionUtils.makeAccessible(poll);
-        return ReflectionUtils.invokeMethod(poll, poller) != null;
-    }
-
-    /** Whether the poller's stop has interrupted this thread. It can't reach the threads that a scheduler starts for each task. */
-    private boolean hasInterrupted(Thread scheduler) {
-        return scheduler.equals(Thread.currentThread())
-                && !poller.isActive()
-                && !(new DirectFieldAccessor(poller).getPropertyValue("taskScheduler")
-                        instanceof SimpleAsyncTaskScheduler);
     }
 
     private synchronized boolean begin() {
@@ -129,24 +111,69 @@ final class PollerEndpoint extends InboundEndpoint {
         return begins;
     }
 
-    /** Notes whether the poll has left marked items behind because of the stop. */
-    private synchronized void end(Thread scheduler, boolean failed) {
-        // The poller hides a receive that its stop has interrupted, but clears the thread's flag then.
-        boolean endedByInterrupt = hasInterrupted(scheduler) && (failed || !scheduler.isInterrupted());
-        if (polls.remove(Thread.currentThread()) != null) {
-            cutOff |= marksItems && group.isStopping() && (endedByInterrupt || (failed && goesOn));
+    private void end() {
+        // The stop may have ceased to wait for this poll.
+        if (stopped && !poller.isActive()) {
+            giveBackQueued();
         }
+        synchronized (this) {
+            polls.remove(Thread.currentThread());
+        }
+    }
+
+    /** Runs inside the poll's transaction. An item that goes back leaves an empty poll, so that no error flow sets it aside. */
+    private @Nullable Object receive(MethodInvocation poll) throws Throwable {
+        boolean isAdmitted = !isStopped() || Thread.currentThread().equals(finishing) || goesOn();
+        if (!isAdmitted || !group.followedLease().isHeld()) {
+            return null;
+        }
+        try {
+            return poll.proceed();
+        } catch (MessagingException failure) {
+            Message<?> message = failure.getFailedMessage();
+            if (message != null && IntegrationChannel.refusalIn(failure) != null && isEnding() && tryReturn(message)) {
+                return null;
+            }
+            throw failure;
+        }
+    }
+
+    private boolean isStopped() {
+        return stopped || group.isStopping();
+    }
+
+    private boolean isEnding() {
+        return isStopped()
+                || group.followedLease()
+                        .current()
+                        .filter(term -> !term.isSurrendering())
+                        .isEmpty();
+    }
+
+    private boolean tryReturn(Message<?> message) {
+        Object source = sourceOf(poller);
+        boolean returns =
+                PollTransaction.tryRollBack() && (PollTransaction.includes(source) || backlog.tryTakeBack(message));
+        if (returns) {
+            PollTransaction.forgetMessage(source);
+        }
+        return returns;
+    }
+
+    /** A closing context rejects scheduled tasks, and the next leader would repeat a message that has failed halfway. */
+    @Override
+    boolean tryGiveBackPrefetched(Message<?> message) {
+        if (group.isContextClosed() && PollTransaction.includes(sourceOf(poller))) {
+            throw new NotHolderException("Listener " + group.name() + " received a message during the shutdown");
+        }
+        return false;
     }
 
     /** Restarts the poll's limit while the message still counts, so that a stop sees no gap. */
     @Override
     boolean send(MessageChannel channel, Message<?> message, long timeout) {
-        if (group.isStopping()
-                && (group.isContextClosed() || !poller.isActive())
-                && !SharedMarks.areSetBy(sourceOf(poller))) {
-            throw refuse();
-        }
         MessageChannel restarting = (sent, limit) -> {
+            progressNs = runtime.nowNs();
             try {
                 return channel.send(sent, limit);
             } finally {
@@ -156,25 +183,35 @@ final class PollerEndpoint extends InboundEndpoint {
         return super.send(restarting, message, timeout);
     }
 
-    /** A closing context rejects scheduled tasks and interrupts polls. The next leader would repeat a message that fails halfway. */
-    private synchronized NotHolderException refuse() {
-        polls.remove(Thread.currentThread());
-        cutOff |= !(marksItems && TransactionSynchronizationManager.isActualTransactionActive());
-        return new NotHolderException("Listener " + group.name() + " received a message during the shutdown");
-    }
-
     private synchronized void restartLimit() {
-        polls.replace(Thread.currentThread(), runtime.nowNs());
+        progressNs = runtime.nowNs();
+        polls.replace(Thread.currentThread(), progressNs);
     }
 
-    /** Ends each running poll after its current message, unless the source keeps further items in memory. */
+    /** Ends each running poll after its current message, unless it {@linkplain #goesOn() goes on}. */
     synchronized void beginStop() {
         stopNs = runtime.nowNs();
+        progressNs = stopNs;
         polls.replaceAll((thread, sinceNs) -> stopNs);
-        goesOn = RiskySource.of(sourceOf(poller)) != null;
-        if (!goesOn) {
-            poller.setMaxMessagesPerPoll(0);
-        }
+        wasPolling = poller.isActive() && poller.getMaxMessagesPerPoll() != 0;
+        stopped = true;
+    }
+
+    /** Whether a running poll continues with queued items that may be marked. They can be many, so the drain timeout applies. */
+    private boolean goesOn() {
+        return group.isStopping()
+                && !group.isContextClosed()
+                && hasTime()
+                && (!stopped || isWithin(group.followedLease().settings().drainTimeout(), stopNs))
+                && backlog.isInDoubt();
+    }
+
+    private boolean hasTime() {
+        return group.followedLease().current().filter(StopTimeouts::hasTime).isPresent();
+    }
+
+    private boolean isWithin(Duration limit, long sinceNs) {
+        return runtime.nowNs() - sinceNs < limit.toNanos();
     }
 
     /** Whether the stop has to keep waiting. A receive and a commit each have a limit, and a message has that of the whole stop. */
@@ -182,18 +219,64 @@ final class PollerEndpoint extends InboundEndpoint {
         if (polls.isEmpty()) {
             return false;
         }
-        LeaderLease lease = group.followedLease();
-        boolean hasTime = lease.current().filter(StopTimeouts::hasTime).isPresent();
-        long nowNs = runtime.nowNs();
-        if (goesOn
-                && (!hasTime
-                        || nowNs - stopNs >= lease.settings().drainTimeout().toNanos())) {
+        if (lacksAdvice && !goesOn()) {
             poller.setMaxMessagesPerPoll(0);
-            cutOff = true;
         }
-        Duration limit = marksItems ? StopTimeouts.markingPoll(lease.settings()) : StopTimeouts.RECEIVE;
+        Duration limit =
+                marksItems ? StopTimeouts.markingPoll(group.followedLease().settings()) : StopTimeouts.RECEIVE;
         return handlesMessages()
-                || (hasTime && polls.values().stream().anyMatch(sinceNs -> nowNs - sinceNs < limit.toNanos()));
+                || (hasTime() && polls.values().stream().anyMatch(sinceNs -> isWithin(limit, sinceNs)));
+    }
+
+    /** Whether a closing context should still wait before it stops the poller, which interrupts the running message. */
+    boolean delaysShutdown() {
+        Duration limit =
+                StopTimeouts.markingPoll(group.followedLease().settings()).plus(StopTimeouts.RECEIVE);
+        return poller.isActive() && (!stopped || isWithin(limit, progressNs)) && !isBlockedForGood();
+    }
+
+    /** A closing context no longer polls its queues. */
+    private boolean isBlockedForGood() {
+        return group.isContextClosed() && queues.get().stream().anyMatch(queue -> queue.getRemainingCapacity() == 0);
+    }
+
+    private List<QueueChannel> findQueues() {
+        MessageChannel first = channelOf(poller);
+        HandlerTracer tracer = context.getBeanProvider(HandlerTracer.class).getIfAvailable();
+        return first == null || tracer == null
+                ? List.of()
+                : tracer.graph().downstreamOf(first).stream()
+                        .filter(channel ->
+                                channel instanceof QueueChannel && MemoryChannelCheck.holdsMessagesInMemory(channel))
+                        .map(QueueChannel.class::cast)
+                        .toList();
+    }
+
+    /** Empties the backlog. The term limits this, and so does an item that leaves the backlog as long as it was. */
+    void settleBacklog() {
+        giveBackQueued();
+        finishing = Thread.currentThread();
+        try {
+            int before = Integer.MAX_VALUE;
+            int left = backlog.marked();
+            while (left > 0 && left < before && wasPolling && hasTime() && !isBlockedForGood()) {
+                hooks.pollOnce();
+                before = left;
+                left = backlog.marked();
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("Listener {} can't handle its queued items: {}", group.name(), Causes.rootType(e));
+        } finally {
+            finishing = null;
+        }
+    }
+
+    private void giveBackQueued() {
+        try {
+            backlog.giveBack();
+        } catch (RuntimeException e) {
+            LOG.warn("Listener {} can't remove its queued files from their filter", group.name(), e);
+        }
     }
 
     @Override
@@ -202,21 +285,22 @@ final class PollerEndpoint extends InboundEndpoint {
             LOG.warn(
                     "Listener {} has cut off a running poll. Items that its source has marked as taken may be lost, unless a"
                             + " transaction was rolled back. If the poll needed more time, fetch fewer items or raise"
-                            + " lease.drain-timeout. If a shutdown has ended it, step down before the next one",
+                            + " lease.drain-timeout",
                     group.name());
         }
         super.stop(lease);
+        giveBackQueued();
+        int left = backlog.marked();
+        if (left > 0) {
+            LOG.warn(
+                    "Listener {} has stopped with {} queued items that no other instance receives. This instance handles them"
+                            + " if it leads again. Lower the source's maxFetchSize",
+                    group.name(),
+                    left);
+        }
     }
 
     private synchronized boolean isCutOff() {
-        return cutOff || (marksItems && !polls.isEmpty());
-    }
-
-    private record CountingExecutor(PollerEndpoint endpoint, Executor executor) implements Executor {
-        @Override
-        public void execute(Runnable poll) {
-            Thread scheduler = Thread.currentThread();
-            executor.execute(() -> endpoint.run(poll, scheduler));
-        }
+        return marksItems && !polls.isEmpty();
     }
 }

@@ -1,15 +1,27 @@
 package io.leasehold.spring.integration;
 
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
+import io.leasehold.spring.support.SteppedLeader.Stop;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.PollerSpec;
+import org.springframework.integration.jdbc.metadata.JdbcMetadataStore;
+import org.springframework.integration.transaction.DefaultTransactionSynchronizationFactory;
+import org.springframework.integration.transaction.ExpressionEvaluatingTransactionSynchronizationProcessor;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 
 /** The flow {@code orders} of a {@link SteppedLeader}. */
@@ -31,7 +43,7 @@ final class Flows {
                 .get());
     }
 
-    /** Polls on the executor that the manual advises. */
+    /** Polls on an executor with one thread. */
     static Consumer<GenericApplicationContext> inExecutor(
             MessageSource<?> source, PollerSpec poller, Consumer<Object> handler) {
         ThreadPoolTaskExecutor executor = new ThreadPoolTaskExecutor();
@@ -40,6 +52,48 @@ final class Flows {
         executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         return polling(source, poller.taskExecutor(executor), handler)
                 .andThen(context -> context.registerBean(ThreadPoolTaskExecutor.class, () -> executor));
+    }
+
+    /** In a shutdown, it returns only when the context is about to stop the pollers. */
+    static void begin(SteppedLeader leader, Stop stop) {
+        PollerShutdown phase = leader.bean(PollerShutdown.class);
+        leader.begin(stop);
+        await().until(() -> stop != Stop.SHUTDOWN || !phase.isRunning());
+    }
+
+    /** Stops the leader while its poll is blocked. */
+    static void stopDuring(Hold hold, SteppedLeader leader, Stop stop) {
+        hold.awaitBlocked();
+        begin(leader, stop);
+        hold.open();
+        leader.awaitStopped();
+    }
+
+    /** Adds a transaction whose rollback action and error flow each report the messages that they would set aside. */
+    static PollerSpec settingAside(PollerSpec poller, DataSource database, Consumer<Object> failed) {
+        var actions = new ExpressionEvaluatingTransactionSynchronizationProcessor();
+        actions.setAfterRollbackChannel((message, timeout) -> {
+            failed.accept(message.getPayload());
+            return true;
+        });
+        return poller.transactional(new DataSourceTransactionManager(database))
+                .transactionSynchronizationFactory(new DefaultTransactionSynchronizationFactory(actions))
+                .errorHandler(failed::accept);
+    }
+
+    /** Has the tables of Spring Integration's stores. */
+    static EmbeddedDatabase newDatabase() {
+        return new EmbeddedDatabaseBuilder()
+                .generateUniqueName(true)
+                .setType(EmbeddedDatabaseType.H2)
+                .addScript("org/springframework/integration/jdbc/schema-h2.sql")
+                .build();
+    }
+
+    static JdbcMetadataStore sharedStore(DataSource database) {
+        var store = new JdbcMetadataStore(database);
+        store.afterPropertiesSet();
+        return store;
     }
 
     static Consumer<GenericApplicationContext> of(Supplier<IntegrationFlow> flow) {

@@ -2,7 +2,6 @@ package io.leasehold.spring.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.mockito.Mockito.mock;
 
 import io.leasehold.internal.Workers;
@@ -10,10 +9,6 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
 import io.leasehold.spring.support.SteppedLeader.Stop;
-import java.io.File;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,34 +23,26 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
+import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.core.MessageSource;
+import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.PollerSpec;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
-import org.springframework.integration.file.filters.ChainFileListFilter;
-import org.springframework.integration.file.filters.FileSystemPersistentAcceptOnceFileListFilter;
-import org.springframework.integration.file.inbound.FileReadingMessageSource;
 import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
-import org.springframework.integration.jdbc.metadata.JdbcMetadataStore;
-import org.springframework.integration.metadata.SimpleMetadataStore;
 import org.springframework.integration.support.AbstractIntegrationMessageBuilder;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
-import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.messaging.support.GenericMessage;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -70,17 +57,14 @@ class PollersTest {
     private static final Duration UNDER_THE_DRAIN_TIMEOUT = SteppedLeader.DRAIN_TIMEOUT.minusMinutes(1);
 
     private final List<Object> handled = new CopyOnWriteArrayList<>();
+    private final List<Object> failed = new CopyOnWriteArrayList<>();
     private final AtomicInteger taken = new AtomicInteger();
 
     @AutoClose
     private final Hold hold = new Hold(1);
 
     @AutoClose("shutdown")
-    private final EmbeddedDatabase database = new EmbeddedDatabaseBuilder()
-            .generateUniqueName(true)
-            .setType(EmbeddedDatabaseType.H2)
-            .addScript("org/springframework/integration/jdbc/schema-h2.sql")
-            .build();
+    private final EmbeddedDatabase database = Flows.newDatabase();
 
     private final JdbcTemplate jdbc = new JdbcTemplate(database);
 
@@ -117,138 +101,156 @@ class PollersTest {
         };
     }
 
-    private FileReadingMessageSource directory(Path path) throws IOException {
-        for (int number = 0; number < 60; number++) {
-            Files.createFile(path.resolve("order-" + number));
-        }
-        var source = new FileReadingMessageSource();
-        source.setDirectory(path.toFile());
-        source.setFilter(new FileSystemPersistentAcceptOnceFileListFilter(sharedStore(), ""));
-        return source;
-    }
-
-    private JdbcMetadataStore sharedStore() {
-        var store = new JdbcMetadataStore(database);
-        store.afterPropertiesSet();
-        return store;
-    }
-
-    /** Lets the blocked handler continue only after the closing context has stopped the poller. */
-    private void shutDownAndOpenHold(SteppedLeader leader) {
-        SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
-        leader.begin(Stop.SHUTDOWN);
-        await().until(() -> !poller.isRunning());
-        hold.open();
-        leader.awaitStopped();
-    }
-
-    private void handleAfterHold(Object item) {
-        hold.pass();
-        handled.add(item);
-    }
-
     private void failAfterHold(Object item) {
         hold.pass();
         throw new IllegalArgumentException("The order is malformed");
     }
 
-    /** Delays the phase in which the context stops the pollers, as a web server's graceful shutdown does. */
-    private record SlowStop(Hold hold) implements SmartLifecycle {
-        @Override
-        public void start() {}
-
-        @Override
-        public void stop() {
-            hold.pass();
-        }
-
-        @Override
-        public boolean isRunning() {
-            return true;
-        }
-    }
-
-    /** Begins a shutdown during the first receive, and lets that receive end before or after Spring's interrupt. */
-    private void shutDownDuringReceive(MessageSource<?> source, PollerSpec spec, boolean interrupted) {
-        Hold earlierPhase = new Hold(1);
-        Consumer<GenericApplicationContext> beans = Flows.polling(source, spec, handled::add)
-                .andThen(context -> context.registerBean(SlowStop.class, () -> new SlowStop(earlierPhase)));
-        try (SteppedLeader leader = new SteppedLeader(beans);
-                earlierPhase) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
-            hold.awaitBlocked();
-            leader.begin(Stop.SHUTDOWN);
-            (interrupted ? earlierPhase : hold).open();
-            await().until(() -> !poller.isRunning());
-            hold.open();
-            earlierPhase.open();
-            leader.awaitStopped();
+    private void shutDownDuringReceive(MessageSource<?> source, PollerSpec spec, Consumer<Object> handler) {
+        try (SteppedLeader leader = Flows.lead(source, spec, handler)) {
+            Flows.stopDuring(hold, leader, Stop.SHUTDOWN);
         }
     }
 
     /** Its handler could publish the rows and then fail, because the context is closing. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aShutdownRollsBackTheRowsOfATransactionalQueryUnhandled(boolean interrupted, CapturedOutput log) {
-        PollerSpec transactional = unlimited().transactional(new DataSourceTransactionManager(database));
-
-        shutDownDuringReceive(table(hold::pass), transactional, interrupted);
+    @Test
+    void aShutdownRollsBackTheRowsOfATransactionalQueryWithoutAnError(CapturedOutput log) {
+        shutDownDuringReceive(table(hold::pass), Flows.settingAside(unlimited(), database, failed::add), handled::add);
 
         assertThat(handled).isEmpty();
+        assertThat(failed).isEmpty();
         assertThat(markedRows()).isZero();
-        assertThat(log).doesNotContain(CUT_OFF);
+        assertThat(log).doesNotContain(CUT_OFF).doesNotContain("is refused");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aShutdownHandlesTheRowsThatAreMarkedForGood(boolean interrupted, CapturedOutput log) {
-        shutDownDuringReceive(table(hold::pass), unlimited(), interrupted);
+    @Test
+    void aFailureWithinTheTermStillReachesTheRollbackActionAndTheErrorFlow() {
+        PollerSpec once = Flows.settingAside(Pollers.fixedDelay(Duration.ofDays(1)), database, failed::add);
+        hold.open();
+        try (SteppedLeader _ = Flows.lead(table(() -> {}), once, this::failAfterHold)) {
+            await().until(() -> failed.size() == 2);
 
-        assertThat(markedRows()).isPositive().isEqualTo(5 * handled.size());
+            assertThat(markedRows()).isZero();
+        }
+    }
+
+    @Test
+    void aShutdownHandlesTheRowsOfAPollWhoseTransactionIsOnAnotherDatabase() {
+        EmbeddedDatabase other = Flows.newDatabase();
+        try {
+            shutDownDuringReceive(
+                    table(hold::pass), Flows.settingAside(unlimited(), other, failed::add), this::addRows);
+        } finally {
+            other.shutdown();
+        }
+
+        assertThat(handled).hasSize(5).hasSize(markedRows());
+        assertThat(failed).isEmpty();
+    }
+
+    @Test
+    void aShutdownHandlesTheRowsThatAreMarkedForGood(CapturedOutput log) {
+        shutDownDuringReceive(table(hold::passInterruptibly), unlimited(), this::addRows);
+
+        assertThat(handled).hasSize(5).hasSize(markedRows());
         assertThat(log).doesNotContain(CUT_OFF);
     }
 
     @Test
-    void aShutdownLeavesTheRowsOfAQueryWithoutAnUpdate() {
-        var source = new JdbcPollingChannelAdapter(database, "select 1");
-        source.setRowMapper((row, number) -> {
+    void aShutdownHandlesTheRowsThatAQueryHasDeleted() {
+        jdbc.execute("create table inbox as select cast(x as int) id from system_range(1, 10)");
+        var deleting = new JdbcPollingChannelAdapter(
+                database, "select id from old table (delete from inbox fetch first 5 rows only)");
+        deleting.setRowMapper((row, number) -> {
             hold.pass();
-            return number;
+            return row.getInt(1);
         });
 
-        shutDownDuringReceive(source, unlimited(), true);
+        shutDownDuringReceive(deleting, unlimited(), this::addRows);
 
-        assertThat(handled).isEmpty();
+        assertThat(handled).hasSize(5);
+        assertThat(jdbc.queryForList("select id from inbox")).hasSize(5);
+    }
+
+    @Test
+    void aShutdownHandlesTheLateItemOfASupplier(CapturedOutput log) {
+        shutDownDuringReceive(backlog(hold::pass), unlimited(), handled::add);
+
+        assertThat(handled).containsExactly(1).hasSize(taken.get());
+        assertThat(log).doesNotContain(CUT_OFF);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aShutdownRefusesTheLateItemOfASupplierWithAWarning(boolean interrupted, CapturedOutput log) {
-        shutDownDuringReceive(backlog(hold::pass), unlimited(), interrupted);
+    void aShutdownDoesNotInterruptAMessageWithinTheDrainTimeout(boolean threadPerTask) {
+        Consumer<GenericApplicationContext> flow =
+                Flows.polling(table(() -> {}), Pollers.fixedDelay(Duration.ofDays(1)), rows -> {
+                    hold.passInterruptibly();
+                    addRows(rows);
+                });
+        if (threadPerTask) {
+            flow = flow.andThen(context -> context.registerBean("taskScheduler", SimpleAsyncTaskScheduler.class));
+        }
+        try (SteppedLeader leader = new SteppedLeader(flow)) {
+            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
+            hold.awaitBlocked();
+            Flows.begin(leader, Stop.SHUTDOWN);
+            leader.assertWaitsFor(UNDER_THE_DRAIN_TIMEOUT);
+            assertThat(poller.isRunning()).isTrue();
 
-        assertThat(handled).isEmpty();
-        assertThat(log).containsOnlyOnce(CUT_OFF);
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(5).hasSize(markedRows());
+        }
     }
 
-    @ParameterizedTest
-    @CsvSource({"shared, 60", "local, 0", "none, 0"})
-    void aShutdownHandlesQueuedFilesOnlyIfASharedFilterHasAcceptedThem(String store, int count, @TempDir Path path)
-            throws IOException {
-        ChainFileListFilter<File> filters = new ChainFileListFilter<>();
-        filters.addFilter(files -> {
-            hold.pass();
-            return List.of(files);
-        });
-        if (!store.equals("none")) {
-            filters.addFilter(new FileSystemPersistentAcceptOnceFileListFilter(
-                    store.equals("shared") ? sharedStore() : new SimpleMetadataStore(), ""));
+    @Test
+    void aShutdownInterruptsAMessageThatHangsAndRollsItsRowsBack() {
+        PollerSpec transactional = Flows.settingAside(unlimited(), database, failed::add);
+        try (SteppedLeader leader = Flows.lead(table(() -> {}), transactional, rows -> hold.passInterruptibly())) {
+            hold.awaitBlocked();
+            Flows.begin(leader, Stop.SHUTDOWN);
+
+            Duration waited = leader.advanceUntilStopped(Duration.ofMinutes(1));
+
+            assertThat(waited).isGreaterThanOrEqualTo(SteppedLeader.DRAIN_TIMEOUT);
+            assertThat(markedRows()).isZero();
+            assertThat(failed).isEmpty();
         }
-        FileReadingMessageSource source = directory(path);
-        source.setFilter(filters);
+    }
 
-        shutDownDuringReceive(source, unlimited(), false);
+    @Test
+    void aShutdownDoesNotWaitForAFullQueue() {
+        QueueChannel full = new QueueChannel(1);
+        Consumer<GenericApplicationContext> flow = Flows.of(() -> IntegrationFlow.from(
+                        backlog(() -> {}),
+                        adapter -> adapter.poller(unlimited())
+                                .sendTimeout(Duration.ofDays(1).toMillis()))
+                .channel(full)
+                .get());
+        try (SteppedLeader leader = new SteppedLeader(flow)) {
+            await().until(() -> taken.get() == 2);
 
-        assertThat(handled).hasSize(count);
+            leader.begin(Stop.SHUTDOWN);
+
+            leader.awaitStopped();
+            assertThat(full.getQueueSize()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aPollTakesNoFurtherItemAfterAFreeze() {
+        try (SteppedLeader leader = Flows.lead(backlog(() -> {}), unlimited(), item -> hold.pass())) {
+            hold.awaitBlocked();
+            leader.clock().skip(Duration.ofHours(2));
+            leader.bean(LeaderLifecycle.class).lease().rest(Duration.ofDays(1));
+
+            hold.open();
+
+            leader.advanceUntilStopped(Duration.ofSeconds(1));
+            assertThat(taken).hasValue(1);
+        }
     }
 
     @ParameterizedTest
@@ -297,80 +299,6 @@ class PollersTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aPollHandlesAllFilesThatASharedFilterHasAccepted(Stop stop, @TempDir Path path, CapturedOutput log)
-            throws IOException {
-        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
-            hold.awaitBlocked();
-            leader.begin(stop);
-            leader.assertWaitsFor(UNDER_THE_DRAIN_TIMEOUT);
-
-            hold.open();
-
-            leader.awaitStopped();
-            assertThat(handled).hasSize(60).doesNotHaveDuplicates();
-            assertThat(log).doesNotContain(CUT_OFF);
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aShutdownFinishesTheAcceptedFilesWithoutAnInterruptAndAcceptsNoOthers(boolean withExecutor, @TempDir Path path)
-            throws IOException {
-        assumeFalse(SpringBootVersion.getVersion().startsWith("3."), "Spring Integration 6 continues the poll itself");
-        Consumer<Object> handler = file -> {
-            boolean isInterrupted = Thread.currentThread().isInterrupted();
-            hold.pass();
-            handled.add(isInterrupted ? "interrupted" : file);
-        };
-        PollerSpec spec = unlimited();
-        try (SteppedLeader leader = withExecutor
-                ? new SteppedLeader(Flows.inExecutor(directory(path), spec, handler))
-                : Flows.lead(directory(path), spec, handler)) {
-            hold.awaitBlocked();
-            Files.createFile(path.resolve("late"));
-
-            shutDownAndOpenHold(leader);
-
-            assertThat(handled).hasSize(60);
-            assertThat(sharedStore().get(path.resolve("late").toString())).isNull();
-            assertThat(sharedStore().get(path.resolve("order-0").toString())).isNotNull();
-            assertThat(handled).doesNotContain("interrupted");
-        }
-    }
-
-    /** Further messages could fail in the closing context, or block in a full channel. */
-    @Test
-    void aShutdownDoesNotExtendAPollBeyondItsLimit(@TempDir Path path) throws IOException {
-        try (SteppedLeader leader =
-                Flows.lead(directory(path), Pollers.fixedDelay(5).maxMessagesPerPoll(1), this::handleAfterHold)) {
-            hold.awaitBlocked();
-
-            shutDownAndOpenHold(leader);
-
-            assertThat(handled).hasSize(1);
-        }
-    }
-
-    @Test
-    void aPollOfQueuedFilesIsCutOffAtTheDrainTimeoutWithAWarning(@TempDir Path path, CapturedOutput log)
-            throws IOException {
-        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
-            hold.awaitBlocked();
-            leader.begin(Stop.STEP_DOWN);
-            leader.clock().advanceUntil(() -> poller.getMaxMessagesPerPoll() == 0);
-
-            hold.open();
-
-            leader.awaitStopped();
-            assertThat(handled).hasSize(1);
-            assertThat(log).containsOnlyOnce(CUT_OFF);
-            assertThat(poller.getMaxMessagesPerPoll()).isEqualTo(-1);
-        }
-    }
-
     @Test
     void aQueryThatHangsIsCutOffWithAWarning(CapturedOutput log) {
         try (SteppedLeader leader = Flows.lead(table(hold::passInterruptibly), unlimited(), this::addRows)) {
@@ -412,30 +340,6 @@ class PollersTest {
     }
 
     @Test
-    void aPollThatFailsBecauseSpringInterruptsItIsReported(@TempDir Path path, CapturedOutput log) throws IOException {
-        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), file -> hold.passInterruptibly())) {
-            hold.awaitBlocked();
-
-            leader.begin(Stop.SHUTDOWN);
-
-            leader.awaitStopped();
-            assertThat(log).containsOnlyOnce(CUT_OFF).contains("step down before the next one");
-        }
-    }
-
-    @Test
-    void aReceiveThatSpringInterruptsIsReported(CapturedOutput log) {
-        try (SteppedLeader leader = Flows.lead(table(hold::passInterruptibly), unlimited(), this::addRows)) {
-            hold.awaitBlocked();
-
-            leader.begin(Stop.SHUTDOWN);
-
-            leader.awaitStopped();
-            assertThat(log).containsOnlyOnce(CUT_OFF);
-        }
-    }
-
-    @Test
     void aHandlerThatFailsByItselfDuringAStepDownIsNotReportedAsCutOff(CapturedOutput log) {
         try (SteppedLeader leader = Flows.lead(table(() -> {}), unlimited(), this::failAfterHold)) {
             hold.awaitBlocked();
@@ -444,53 +348,6 @@ class PollersTest {
             hold.open();
 
             leader.awaitStopped();
-            assertThat(log).doesNotContain(CUT_OFF);
-        }
-    }
-
-    @Test
-    void aFailureThatStrandsQueuedFilesIsReported(@TempDir Path path, CapturedOutput log) throws IOException {
-        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::failAfterHold)) {
-            hold.awaitBlocked();
-            leader.begin(Stop.STEP_DOWN);
-            leader.assertWaitsFor(UNDER_A_SECOND);
-
-            hold.open();
-
-            leader.awaitStopped();
-            assertThat(log).containsOnlyOnce(CUT_OFF);
-        }
-    }
-
-    /** Spring Boot uses this scheduler for virtual threads. */
-    @Test
-    void aPollThatItsSchedulerDoesNotInterruptIsNotReported(CapturedOutput log) {
-        Consumer<GenericApplicationContext> scheduler =
-                context -> context.registerBean("taskScheduler", SimpleAsyncTaskScheduler.class);
-        PollerSpec once = Pollers.fixedDelay(Duration.ofDays(1));
-        try (SteppedLeader leader = new SteppedLeader(
-                scheduler.andThen(Flows.polling(table(hold::passInterruptibly), once, this::addRows)))) {
-            hold.awaitBlocked();
-
-            shutDownAndOpenHold(leader);
-
-            assertThat(handled).hasSize(5).hasSize(markedRows());
-            assertThat(log).doesNotContain(CUT_OFF);
-        }
-    }
-
-    @Test
-    void aShutdownDoesNotInterruptAPollInAnExecutor(@TempDir Path path, CapturedOutput log) throws IOException {
-        Consumer<Object> handler = file -> {
-            hold.passInterruptibly();
-            handled.add(file);
-        };
-        try (SteppedLeader leader = new SteppedLeader(Flows.inExecutor(directory(path), unlimited(), handler))) {
-            hold.awaitBlocked();
-
-            shutDownAndOpenHold(leader);
-
-            assertThat(handled).hasSize(60);
             assertThat(log).doesNotContain(CUT_OFF);
         }
     }
@@ -590,22 +447,6 @@ class PollersTest {
     }
 
     @Test
-    void anEndlessDirectoryThatIsReadOneFileAtATimeDoesNotDelayTheRelease(@TempDir Path path, CapturedOutput log)
-            throws IOException {
-        Files.createFile(path.resolve("never deleted"));
-        var source = new FileReadingMessageSource(1);
-        source.setDirectory(path.toFile());
-        try (SteppedLeader leader = Flows.lead(source, unlimited(), file -> taken.incrementAndGet())) {
-            await().until(() -> taken.get() > 1);
-
-            leader.begin(Stop.STEP_DOWN);
-
-            leader.awaitStopped();
-            assertThat(log).doesNotContain(CUT_OFF);
-        }
-    }
-
-    @Test
     void theReceiveOfABrokerIsNotAwaited() {
         var source = new AmqpMessageSource(mock(ConnectionFactory.class), "orders") {
             @Override
@@ -634,22 +475,6 @@ class PollersTest {
 
             leader.awaitStopped();
             assertThat(markedRows()).isZero();
-            assertThat(log).contains(CUT_OFF);
-        }
-    }
-
-    @Test
-    void inAnOutageOfTheStoreOnlyTheRunningFileIsHandled(@TempDir Path path, CapturedOutput log) throws IOException {
-        try (SteppedLeader leader = Flows.lead(directory(path), unlimited(), this::handleAfterHold)) {
-            SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
-            hold.awaitBlocked();
-            leader.loseStore();
-            await().until(() -> poller.getMaxMessagesPerPoll() == 0);
-
-            hold.open();
-
-            leader.awaitStopped();
-            assertThat(handled).singleElement().isInstanceOf(File.class);
             assertThat(log).contains(CUT_OFF);
         }
     }

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jms.config.JmsListenerEndpointRegistry;
 import org.springframework.jms.core.JmsTemplate;
 
@@ -65,6 +68,36 @@ class ListenersTest {
                     assertThat(client.isRunning()).isFalse();
                     assertThatThrownBy(() -> client.deliver("late")).isInstanceOf(NotHolderException.class);
                     assertThat(processed).containsExactly("first");
+                });
+    }
+
+    @Test
+    void aListenerSourceWhoseContainerWouldRunNowhereIsRefused() {
+        ApplicationContextRunner unnamed = Applications.with()
+                .withBean(OrderService.class, () -> order -> {})
+                .withUserConfiguration(LeasesInMemory.class, FeedClient.class, FeedConfiguration.class);
+
+        unnamed.run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("The listeners [feed] of the bean 'feeds' would run nowhere")
+                .hasStackTraceContaining("Add them to lease.listeners"));
+        unnamed.withPropertyValues("lease.candidate=false")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aListenerSourceMayHaveAContainerThatIsTurnedOff() {
+        FeedClient replay = new FeedClient();
+        List<ListenerContainer> containers =
+                List.of(new ListenerContainer("feed", new FeedClient()), new ListenerContainer("replay", replay));
+        Applications.with()
+                .withPropertyValues("lease.listeners=feed")
+                .withUserConfiguration(LeasesInMemory.class)
+                .withBean(ListenerSource.class, () -> containers::stream)
+                .run(context -> {
+                    context.getBean(TestLease.class).grant();
+
+                    assertThat(replay.isRunning()).isFalse();
                 });
     }
 }

@@ -1,0 +1,39 @@
+package io.leasehold.spring.integration;
+
+import io.leasehold.spring.internal.setup.PrivateFields;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.IntegrationConsumer;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.handler.CompositeMessageHandler;
+import org.springframework.messaging.MessageHandler;
+
+/** Recognizes the TCP and WebSocket adapters that connect to a server in order to read its messages. */
+final class SocketClients {
+    private SocketClients() {}
+
+    /** False if the application also sends on that connection, because each instance then needs its own replies. */
+    static boolean onlyReads(AbstractEndpoint adapter, Collection<AbstractEndpoint> all) {
+        boolean connects = InboundEndpoint.isFrom(adapter, "ip")
+                ? Boolean.TRUE.equals(PrivateFields.read(adapter, "isClientMode"))
+                : Boolean.FALSE.equals(PrivateFields.read(adapter, "server"));
+        Object connection = connects && adapter instanceof MessageProducerSupport ? connectionOf(adapter) : null;
+        return connection != null
+                && all.stream()
+                        .noneMatch(other -> other instanceof IntegrationConsumer consumer
+                                && sendsOn(connection, consumer.getHandler()));
+    }
+
+    private static boolean sendsOn(Object connection, MessageHandler handler) {
+        return handler instanceof CompositeMessageHandler chain
+                ? chain.getHandlers().stream().anyMatch(member -> sendsOn(connection, member))
+                : connection.equals(connectionOf(InboundEndpoint.withoutProxies(handler)));
+    }
+
+    /** The inbound and the outbound adapters use the same names for these fields. */
+    private static @Nullable Object connectionOf(Object adapter) {
+        Object factory = PrivateFields.read(adapter, "clientConnectionFactory");
+        return factory != null ? factory : PrivateFields.read(adapter, "webSocketContainer");
+    }
+}

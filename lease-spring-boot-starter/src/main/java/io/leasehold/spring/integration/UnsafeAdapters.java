@@ -1,0 +1,61 @@
+package io.leasehold.spring.integration;
+
+import io.leasehold.spring.internal.setup.PrivateFields;
+import io.leasehold.spring.internal.setup.SetupProblems;
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.endpoint.AbstractEndpoint;
+
+/** Refuses the adapters of Spring Integration that lose messages at a hand-over in a way that no guard can prevent. */
+final class UnsafeAdapters {
+    private static final String RECIPES = "lease-spring-boot-starter/docs/stream-recipes.md";
+
+    private UnsafeAdapters() {}
+
+    static void check(AbstractEndpoint adapter, SetupProblems problems) {
+        String subject = "The adapter '" + adapter.getBeanName() + "' can't follow a lease. ";
+        if (is(adapter, "ImapIdleChannelAdapter") && hidesFetchedMails(PrivateFields.read(adapter, "mailReceiver"))) {
+            problems.add(new LeaseConfigurationException(
+                    subject + "IMAP idle marks mails before it handles them, and drops the rest when it is stopped.",
+                    "Poll the mailbox with the same receiver instead. See lease-spring-boot-starter/docs/pollers.md."));
+        }
+        if (is(adapter, "AbstractMqttMessageDrivenChannelAdapter")
+                && (PrivateFields.read(adapter, "clientManager") != null || !isAtMostOnce(adapter))) {
+            problems.add(new LeaseConfigurationException(
+                    subject
+                            + "Paho's adapter or its ClientManager can be connected on a standby, and lose messages there.",
+                    "Use the MQTT stream in " + RECIPES
+                            + ". Keep the client id, so that the session's messages are kept."));
+        }
+        if (is(adapter, "DebeziumMessageProducer")) {
+            problems.add(new LeaseConfigurationException(
+                    subject
+                            + "Its engine can't start twice, so an instance would copy nothing from its second term on.",
+                    "Use the Debezium stream in " + RECIPES
+                            + ". It doesn't read the adapter's offsets, so it begins with a"
+                            + " snapshot, which repeats the rows."));
+        }
+    }
+
+    /** Takes the simple name, because the packages differ between versions. */
+    private static boolean is(Object adapter, String type) {
+        return InboundEndpoint.classNames(adapter)
+                .anyMatch(name -> name.startsWith(InboundEndpoint.INTEGRATION) && name.endsWith("." + type));
+    }
+
+    /** Spring Integration's own search skips every mail that was fetched before. */
+    private static boolean hidesFetchedMails(@Nullable Object receiver) {
+        Object search = PrivateFields.read(receiver, "searchTermStrategy");
+        return (search != null && InboundEndpoint.isBuiltIn(search))
+                || Boolean.TRUE.equals(PrivateFields.read(receiver, "shouldMarkMessagesAsRead"))
+                || Boolean.TRUE.equals(PrivateFields.read(receiver, "shouldDeleteMessages"));
+    }
+
+    /** Whether it subscribes to MQTT topics, and only with QoS 0. */
+    static boolean isAtMostOnce(@Nullable Object adapter) {
+        return PrivateFields.read(adapter, "topics") instanceof Map<?, ?> qualities
+                && !qualities.isEmpty()
+                && qualities.values().stream().allMatch(Integer.valueOf(0)::equals);
+    }
+}

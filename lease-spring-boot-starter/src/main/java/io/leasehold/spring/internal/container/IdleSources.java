@@ -1,0 +1,42 @@
+package io.leasehold.spring.internal.container;
+
+import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.internal.setup.SetupProblems;
+import io.leasehold.store.LeaseConfigurationException;
+import java.util.List;
+import java.util.function.Predicate;
+import org.springframework.context.ApplicationContext;
+
+/**
+ * Refuses a {@link ListenerSource} of the application if none of its containers would run on any instance. A single container
+ * may be turned off on purpose.
+ */
+final class IdleSources {
+    /** Begins the names of the starter's own sources, which exist without the application's asking. */
+    private static final String OWN_PREFIX = "lease";
+
+    private IdleSources() {}
+
+    static void check(ApplicationContext context, Predicate<ListenerContainer> follows, SetupProblems problems) {
+        context.getBeansOfType(ListenerSource.class).forEach((name, source) -> {
+            List<? extends ListenerContainer> containers = name.startsWith(OWN_PREFIX)
+                    ? List.of()
+                    : source.containers().toList();
+            if (!containers.isEmpty() && containers.stream().noneMatch(follows.or(IdleSources::runsEverywhere))) {
+                problems.add(new LeaseConfigurationException(
+                        "The listeners "
+                                + containers.stream()
+                                        .map(ListenerContainer::name)
+                                        .toList() + " of the bean '" + name
+                                + "' would run nowhere, because they neither follow a lease nor start by themselves.",
+                        "Add them to lease.listeners. Where they must not follow a lease, don't define that bean."));
+            }
+        });
+    }
+
+    private static boolean runsEverywhere(ListenerContainer container) {
+        ContainerAdapter adapter = ContainerAdapter.ACCESSOR.get(container);
+        return adapter.startsByItself() || adapter.isRunning();
+    }
+}

@@ -1,0 +1,146 @@
+package io.leasehold.spring.integration;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.support.Replica;
+import io.leasehold.store.LeaseStore;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.ip.tcp.connection.AbstractConnectionFactory;
+import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
+import org.springframework.integration.ip.tcp.connection.TcpNetServerConnectionFactory;
+import org.springframework.integration.ip.tcp.inbound.TcpReceivingChannelAdapter;
+import org.springframework.integration.ip.tcp.outbound.TcpSendingMessageHandler;
+import org.springframework.integration.websocket.ClientWebSocketContainer;
+import org.springframework.integration.websocket.inbound.WebSocketInboundChannelAdapter;
+import org.springframework.integration.websocket.outbound.WebSocketOutboundMessageHandler;
+import org.springframework.messaging.MessageHandler;
+import org.springframework.web.socket.WebSocketHttpHeaders;
+import org.springframework.web.socket.WebSocketSession;
+import org.springframework.web.socket.client.WebSocketClient;
+
+/** Which TCP and WebSocket adapters {@code lease.listeners=*} selects. */
+@NullMarked
+class SocketClientsTest {
+    private final List<String> handled = new CopyOnWriteArrayList<>();
+    private final LeaseStore store = MemoryStores.lease();
+
+    @AutoClose
+    private final ServerSocket server;
+
+    SocketClientsTest() throws IOException {
+        server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+        server.setSoTimeout(60_000);
+    }
+
+    private TcpNetClientConnectionFactory connections() {
+        return new TcpNetClientConnectionFactory(server.getInetAddress().getHostAddress(), server.getLocalPort());
+    }
+
+    private Consumer<GenericApplicationContext> reading(MessageProducerSupport adapter) {
+        return Flows.of(() -> IntegrationFlow.from(adapter)
+                .handle(message -> handled.add(new String((byte[]) message.getPayload(), UTF_8)))
+                .get());
+    }
+
+    private Consumer<GenericApplicationContext> tcp(AbstractConnectionFactory connections, boolean clientMode) {
+        var adapter = new TcpReceivingChannelAdapter();
+        adapter.setConnectionFactory(connections);
+        adapter.setClientMode(clientMode);
+        return reading(adapter)
+                .andThen(context -> context.registerBean(AbstractConnectionFactory.class, () -> connections));
+    }
+
+    private static Consumer<GenericApplicationContext> sending(MessageHandler handler) {
+        return context -> context.registerBean("requests", IntegrationFlow.class, () -> flow -> flow.handle(handler));
+    }
+
+    private static boolean runs(Replica replica) {
+        return replica.context().getBean(MessageProducerSupport.class).isRunning();
+    }
+
+    private boolean runsOnAStandby(Consumer<GenericApplicationContext> flow) {
+        try (Replica standby = Replica.start(
+                store,
+                flow.andThen(context ->
+                        TestPropertyValues.of("lease.candidate=false").applyTo(context)))) {
+            return runs(standby);
+        }
+    }
+
+    private Socket acceptAndSend(String line) throws IOException {
+        Socket client = server.accept();
+        client.getOutputStream().write((line + "\r\n").getBytes(UTF_8));
+        await().until(() -> handled.contains(line));
+        return client;
+    }
+
+    @Test
+    void onlyTheLeaderConnectsATcpClient() throws IOException {
+        try (Replica first = Replica.start(store, tcp(connections(), true));
+                Socket _ = acceptAndSend("first");
+                Replica second = Replica.start(store, tcp(connections(), true))) {
+            assertThat(runs(second)).isFalse();
+
+            first.lease().stepDown();
+
+            acceptAndSend("second").close();
+            assertThat(runs(first)).isFalse();
+            assertThat(handled).containsExactly("first", "second");
+        }
+    }
+
+    @Test
+    void aTcpServerRunsOnEveryInstance() {
+        var listening = new TcpNetServerConnectionFactory(0);
+        listening.setLocalAddress(server.getInetAddress().getHostAddress());
+
+        assertThat(runsOnAStandby(tcp(listening, false))).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyInstanceReadsTheRepliesToItsOwnTcpRequests(boolean clientMode) {
+        TcpNetClientConnectionFactory connections = connections();
+        var requests = new TcpSendingMessageHandler();
+        requests.setConnectionFactory(connections);
+
+        assertThat(runsOnAStandby(tcp(connections, clientMode).andThen(sending(requests))))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWebSocketClientRunsOnAStandbyOnlyIfTheApplicationSendsOnIt(boolean sends) {
+        WebSocketClient client = mock(WebSocketClient.class);
+        when(client.execute(any(), any(WebSocketHttpHeaders.class), any(URI.class)))
+                .thenReturn(CompletableFuture.completedFuture(mock(WebSocketSession.class)));
+        var container = new ClientWebSocketContainer(client, "ws://feed.invalid");
+        Consumer<GenericApplicationContext> flow = reading(new WebSocketInboundChannelAdapter(container));
+
+        assertThat(runsOnAStandby(sends ? flow.andThen(sending(new WebSocketOutboundMessageHandler(container))) : flow))
+                .isEqualTo(sends);
+    }
+}
