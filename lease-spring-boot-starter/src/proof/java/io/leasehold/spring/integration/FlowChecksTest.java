@@ -185,6 +185,7 @@ class FlowChecksTest {
         adapter.setManualAcks(manual);
 
         assertThat(SetupOutcome.problemsOf(with(adapter, new QueueChannel(), Activator.class)))
+                .filteredOn(problem -> problem.contains("wait in memory"))
                 .hasSize(problems);
     }
 

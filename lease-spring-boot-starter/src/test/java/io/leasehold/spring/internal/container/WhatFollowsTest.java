@@ -145,8 +145,10 @@ class WhatFollowsTest {
 
     @Test
     void anIdThatTwoContainersHaveIsRefusedOnlyIfItFollows() {
+        Nats running = new Nats();
+        running.start();
         ApplicationContextRunner twice = standby.withBean(Everywhere.class)
-                .withBean(ListenerSource.class, () -> () -> Stream.of(new ListenerContainer("audit", new Nats())));
+                .withBean(ListenerSource.class, () -> () -> Stream.of(new ListenerContainer("audit", running)));
         twice.run(context -> assertThat(context).hasNotFailed());
         twice.withPropertyValues("lease.listeners=audit")
                 .run(context -> assertThat(context)

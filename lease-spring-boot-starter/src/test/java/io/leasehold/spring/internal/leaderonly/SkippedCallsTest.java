@@ -65,6 +65,10 @@ class SkippedCallsTest {
         other.close();
     }
 
+    private void runSourceOnEveryInstance() {
+        source.start();
+    }
+
     private ApplicationContextRunner standby() {
         other.start();
         await().until(other::isHeld);
@@ -73,6 +77,7 @@ class SkippedCallsTest {
 
     @Test
     void aTaskThatEveryInstanceSchedulesIsNotReportedAsLost(CapturedOutput log) {
+        runSourceOnEveryInstance();
         standby().withBean(Service.class).run(context -> {
             ManualScheduler scheduler = new ManualScheduler(Instant.EPOCH);
             var unused = scheduler.schedule(() -> context.getBean(Service.class).call(() -> {}), Instant.EPOCH);
@@ -114,6 +119,7 @@ class SkippedCallsTest {
 
     @Test
     void aCallWithinACallOfAnExpiredTermThrows() {
+        runSourceOnEveryInstance();
         TestClock clock = TestClock.running();
         runner.withInitializer(clock::applyTo)
                 .withInitializer(Replica::awaitingTheElection)
@@ -181,6 +187,7 @@ class SkippedCallsTest {
 
     @Test
     void anAnnotatedClassWithAJobStartsEvenIfItsHandlerHasNoSource(CapturedOutput output) {
+        runSourceOnEveryInstance();
         runner.withBean(JobAndHandler.class)
                 .withBean(HandlerSources.class, () -> handler -> {
                     if (handler.method().getName().equals("accept")) {
@@ -195,6 +202,7 @@ class SkippedCallsTest {
 
     @Test
     void aCallFromAListenerThatFollowsNoLeaseIsSkippedWithOneWarning(CapturedOutput output) {
+        runSourceOnEveryInstance();
         standby().withBean(Service.class).run(context -> {
             Service service = context.getBean(Service.class);
 
