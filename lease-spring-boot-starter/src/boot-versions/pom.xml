@@ -124,6 +124,10 @@
           <artifactId>jakarta.jms-api</artifactId>
         </dependency>
         <dependency>
+          <groupId>org.springframework.integration</groupId>
+          <artifactId>spring-integration-file</artifactId>
+        </dependency>
+        <dependency>
           <groupId>org.springframework.kafka</groupId>
           <artifactId>spring-kafka</artifactId>
         </dependency>
