@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.leasehold.Requirements;
 import io.leasehold.faults.Ports;
+import io.leasehold.faults.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,6 +63,19 @@ final class Mosquitto implements AutoCloseable {
 
     void awaitSubscription() {
         await().atMost(RecipeProcesses.PATIENCE).until(() -> count("Sending SUBACK") > 0);
+    }
+
+    /** How many messages a client has acknowledged. */
+    long acknowledgements(String client) throws IOException {
+        return count("Received PUBACK from " + client);
+    }
+
+    void signal(String signal) throws IOException {
+        Signals.send(signal, process.pid());
+    }
+
+    Path log() {
+        return log;
     }
 
     private long count(String pattern) throws IOException {
