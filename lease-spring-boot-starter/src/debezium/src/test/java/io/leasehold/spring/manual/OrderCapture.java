@@ -101,6 +101,9 @@ class OrderCapture implements LeaderStream {
         settings.put("provide.transaction.metadata", "true");
         settings.put("tombstones.on.delete", "false");
         settings.put("heartbeat.interval.ms", "5000"); // keeps a quiet table from counting as silent
+        // Without a transaction to confirm, the slot of a quiet table keeps the log of all other tables.
+        settings.put("heartbeat.action.query", "select pg_logical_emit_message(true, 'debezium-heartbeat', '')");
+        settings.put("message.prefix.exclude.list", "debezium-heartbeat");
         settings.put("errors.max.retries", "0"); // the starter reconnects
         settings.put("internal.task.management.timeout.ms", "3600000"); // a start that times out leaves its task
         settings.put("offset.flush.interval.ms", "0");

@@ -1,11 +1,17 @@
 package io.leasehold.spring.manual;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.jdbc.PostgresServer;
 import io.leasehold.spring.manual.RecipeProcesses.Term;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,18 +20,25 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.apache.commons.compress.compressors.xz.XZCompressorOutputStream;
 import org.apache.kafka.connect.data.Struct;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** The recipe for Debezium, in real JVMs. The captured table, its copy and the lease are in one PostgreSQL database. */
 class OrderCaptureTest {
     private static final String SHORT_TTL = "--lease.ttl=5s";
     private static final String LONG_TTL = "--lease.ttl=1h";
+    private static final String FAST_HEARTBEAT = "--debezium.heartbeat.interval.ms=100";
     private static final String ENGINE_THREADS = "debezium|orders-engine|pool-\\d+-thread";
 
     private EmbeddedPostgres server;
@@ -35,6 +48,8 @@ class OrderCaptureTest {
     @BeforeEach
     void startServer(@TempDir Path directory) throws Exception {
         server = PostgresServer.builder()
+                .setPgBinaryResolver((_, _) -> installedPostgres())
+                .setServerConfig("unix_socket_directories", "")
                 .setServerConfig("wal_level", "logical")
                 // Only a session that asks for it waits for the replica, which never comes.
                 .setServerConfig("synchronous_commit", "local")
@@ -49,6 +64,23 @@ class OrderCaptureTest {
                 directory,
                 (first, last) ->
                         execute(writer, "insert into orders select generate_series(" + first + ", " + last + ")"));
+    }
+
+    /** EmbeddedPostgres only accepts an archive, so this one has scripts that call the installed programs. */
+    private static InputStream installedPostgres() throws IOException {
+        String directory = requireNonNull(System.getProperty("leasehold.postgresql"), "Run .ci/test-debezium");
+        var archive = new ByteArrayOutputStream();
+        try (var tar = new TarArchiveOutputStream(new XZCompressorOutputStream(archive))) {
+            for (String program : List.of("bin/initdb", "bin/pg_ctl", "bin/postgres")) {
+                byte[] script = ("#!/bin/sh\nexec '" + directory + "/" + program + "' \"$@\"\n").getBytes(UTF_8);
+                var entry = new TarArchiveEntry(program);
+                entry.setSize(script.length);
+                tar.putArchiveEntry(entry);
+                tar.write(script);
+                tar.closeArchiveEntry();
+            }
+        }
+        return new ByteArrayInputStream(archive.toByteArray());
     }
 
     @AfterEach
@@ -94,7 +126,7 @@ class OrderCaptureTest {
 
         assertEachRowIsStoredOnce();
         // PostgreSQL may remove the log of the stored rows.
-        run.await(() -> run.count("select confirmed_flush_lsn - '0/0' from pg_replication_slots") >= written);
+        run.await(() -> slot("confirmed_flush_lsn") >= written);
     }
 
     @Test
@@ -195,6 +227,88 @@ class OrderCaptureTest {
         assertThat(run.log(0)).contains("Failing at 6", "Failing at 8");
     }
 
+    @Test
+    void theSlotOfAQuietTableReleasesTheLogOfOtherTablesBeforeAndAfterAStepDown() throws Exception {
+        startAfterSnapshot(LONG_TTL, FAST_HEARTBEAT);
+        start(LONG_TTL, FAST_HEARTBEAT);
+        run.awaitLog(1, "Started ");
+        awaitReleaseOfOtherLog();
+
+        run.stepDown(0);
+        run.await(() -> run.epochs(1).contains(2L));
+        awaitReleaseOfOtherLog();
+        run.send(10);
+
+        assertEachRowIsStoredOnce();
+        assertThat(run.log(1)).doesNotContain("stream orderCapture failed");
+    }
+
+    /** The row's place in the log is before the position at which the next leader resumes. Its commit is after it. */
+    @Test
+    void aTransactionThatIsOpenDuringHeartbeatsAndAStepDownIsStoredOnce() throws Exception {
+        startAfterSnapshot(LONG_TTL, FAST_HEARTBEAT);
+        start(LONG_TTL, FAST_HEARTBEAT);
+        run.send(1);
+        try (Connection open = transaction()) {
+            execute(open, "insert into orders values (1000000)");
+            long written = endOfLog();
+            run.await(() -> slot("confirmed_flush_lsn") > written);
+            run.awaitLog(1, "Started ");
+            run.stepDown(0);
+            run.await(() -> run.epochs(1).contains(2L));
+            open.commit();
+        }
+        run.send(1);
+
+        run.assertNothingIsLost();
+        assertThat(run.stored()).containsExactly(1L, 2L, 1_000_000L, 3L);
+    }
+
+    @Test
+    void aPositionThatWasStoredWithoutTheHeartbeatQueryIsResumedAndAdvances() throws Exception {
+        startAfterSnapshot(LONG_TTL, "--debezium.heartbeat.action.query=", "--debezium.message.prefix.exclude.list=");
+        run.send(10);
+        run.assertNothingIsLost();
+        start(LONG_TTL, FAST_HEARTBEAT);
+        run.awaitLog(1, "Started ");
+
+        run.stepDown(0);
+        run.await(() -> run.epochs(1).contains(2L));
+        run.send(10);
+        run.assertNothingIsLost();
+        awaitReleaseOfOtherLog();
+        run.send(10);
+
+        assertEachRowIsStoredOnce();
+    }
+
+    @Test
+    void theManualPrintsTheRecipeWithAllImports() throws IOException {
+        String source = Files.readString(Path.of("src/test/java/io/leasehold/spring/manual/OrderCapture.java"));
+
+        assertThat(Files.readString(Path.of("../../docs/stream-recipes.md")))
+                .contains(source.substring(source.indexOf("import ")));
+    }
+
+    /** Writes to a table that isn't captured. The checkpoints give the slot points at which it can restart. */
+    private void awaitReleaseOfOtherLog() throws SQLException {
+        execute(writer, "create table if not exists other (text text)");
+        execute(writer, "insert into other select repeat('x', 1000) from generate_series(1, 1000)");
+        long written = endOfLog();
+        run.await(() -> {
+            execute(writer, "checkpoint");
+            return slot("restart_lsn") >= written;
+        });
+    }
+
+    private long endOfLog() {
+        return run.count("select pg_current_wal_insert_lsn() - '0/0'");
+    }
+
+    private long slot(String column) {
+        return run.count("select " + column + " - '0/0' from pg_replication_slots");
+    }
+
     private void killDuringSnapshot() throws Exception {
         run.send(200);
         start(SHORT_TTL, "--batch=10", "--hang-at=105");
@@ -246,7 +360,8 @@ class OrderCaptureTest {
         Properties orderDatabase(
                 @Value("${port}") String port,
                 @Value("${batch:7}") String batch,
-                @Value("${flush:connector}") String flush) {
+                @Value("${flush:connector}") String flush,
+                Environment environment) {
             var database = new Properties();
             database.put("database.hostname", "127.0.0.1");
             database.put("database.port", port);
@@ -258,6 +373,9 @@ class OrderCaptureTest {
             database.put("lsn.flush.mode", flush);
             database.put("slot.retry.delay.ms", "1000");
             database.put("slot.max.retries", "60");
+            Binder.get(environment)
+                    .bind("debezium", Bindable.mapOf(String.class, String.class))
+                    .ifBound(database::putAll);
             return database;
         }
 
