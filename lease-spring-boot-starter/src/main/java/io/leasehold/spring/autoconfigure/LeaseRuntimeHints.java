@@ -98,7 +98,6 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.integration.file.remote.synchronizer.AbstractInboundFileSynchronizingMessageSource#synchronizer",
             "org.springframework.integration.mail.MailReceivingMessageSource#mailQueue",
             "org.springframework.integration.mail.inbound.MailReceivingMessageSource#mailQueue",
-            "org.springframework.integration.util.ErrorHandlingTaskExecutor#errorHandler",
             "org.springframework.jms.listener.AbstractPollingMessageListenerContainer#transactionManager");
 
     /** Types that the starter calls by reflection, because they differ between versions of Spring Boot. */
@@ -146,10 +145,6 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
                 loader,
                 "com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter",
                 type -> type.withMethod("doStart", List.of(), ExecutableMode.INVOKE));
-        reflection.registerTypeIfPresent(
-                loader,
-                "org.springframework.integration.endpoint.AbstractPollingEndpoint",
-                type -> type.withMethod("pollForMessage", List.of(), ExecutableMode.INVOKE));
         // A poller proxies its task once it has an advice.
         hints.proxies().registerJdkProxy(AopProxyUtils.completeJdkProxyInterfaces(Callable.class));
         PropertyKeys.types().forEach(type -> registerFields(reflection, type));

@@ -21,20 +21,20 @@ interface Backlog {
             return new FeedBacklog(source);
         }
         if (isFrom(source, "mail") && PrivateFields.read(source, "mailQueue") instanceof Collection<?> mails) {
-            return mails::size;
+            return new Mails(mails);
         }
-        return () -> 0;
+        return () -> false;
     }
 
-    /** The number of items that no other instance would receive. */
-    int marked();
+    /** Whether the next receive takes a queued item, instead of looking for new ones. */
+    boolean hasNext();
 
-    /** Whether it has items that can't be given back, and that other instances may or may not receive. */
-    default boolean isInDoubt() {
-        return false;
+    /** The number of items that can't be given back, and that no other instance would receive. */
+    default int marked() {
+        return 0;
     }
 
-    /** Removes the items whose marks can be undone, so that the next leader finds them. */
+    /** Undoes the marks of the queued items where that is possible, so that the next leader finds them. */
     default void giveBack() {}
 
     /** Queues a refused item again if {@link #giveBack()} can return it. */
@@ -44,4 +44,16 @@ interface Backlog {
 
     /** Removes the items that another leader has handled. */
     default void dropStale() {}
+
+    record Mails(Collection<?> queue) implements Backlog {
+        @Override
+        public boolean hasNext() {
+            return !queue.isEmpty();
+        }
+
+        @Override
+        public int marked() {
+            return queue.size();
+        }
+    }
 }

@@ -32,26 +32,27 @@ final class DirectoryBacklog implements Backlog {
         return FileFilters.at(source, "scanner.filter");
     }
 
-    /** Whether the next scan would find the queued files again, once they are unmarked. */
+    /** Whether a scan would find the queued files again, once they are unmarked. With shared marks, that is their only chance. */
     private boolean isReversible() {
         Object directory = PrivateFields.read(source, "directoryExpression");
-        return filters().areReversible()
-                && InboundEndpoint.isBuiltIn(Objects.requireNonNull(PrivateFields.read(source, "scanner")))
-                && (directory == null || directory instanceof ValueExpression);
+        return filters().areShared()
+                || (filters().areReversible()
+                        && InboundEndpoint.isBuiltIn(Objects.requireNonNull(PrivateFields.read(source, "scanner")))
+                        && (directory == null || directory instanceof ValueExpression));
     }
 
     int size() {
         return queue().size();
     }
 
-    @Override
-    public int marked() {
-        return filters().areShared() ? size() : 0;
+    /** Whether a file that has failed comes again with the next scan. */
+    boolean marksNothing() {
+        return isReversible() && !filters().areResettable();
     }
 
     @Override
-    public boolean isInDoubt() {
-        return size() > 0 && !isReversible();
+    public boolean hasNext() {
+        return size() > 0 && !Boolean.TRUE.equals(PrivateFields.read(source, "scanEachPoll"));
     }
 
     @Override

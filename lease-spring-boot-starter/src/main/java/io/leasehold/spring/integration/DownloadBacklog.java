@@ -30,23 +30,20 @@ final class DownloadBacklog implements Backlog {
                 : List.of();
     }
 
-    private int size() {
-        return downloaded.size()
-                + accepted().stream().mapToInt(Collection::size).sum();
+    /** Whether no other instance would download a file again. The local directory may belong to this instance alone. */
+    boolean takesFiles() {
+        return remoteFilters().areShared()
+                || Boolean.TRUE.equals(PrivateFields.read(source, "synchronizer.deleteRemoteFiles"));
     }
 
-    /** The local directory may belong to this instance alone. */
+    @Override
+    public boolean hasNext() {
+        return downloaded.hasNext() || accepted().stream().anyMatch(files -> !files.isEmpty());
+    }
+
     @Override
     public int marked() {
-        boolean isTaken = remoteFilters().areShared()
-                || Boolean.TRUE.equals(PrivateFields.read(source, "synchronizer.deleteRemoteFiles"));
-        return isTaken ? downloaded.size() : downloaded.marked();
-    }
-
-    /** The next leader may download and handle the same files, which would make these copies stale. */
-    @Override
-    public boolean isInDoubt() {
-        return remoteFilters().areReversible() ? downloaded.size() > marked() : size() > marked();
+        return takesFiles() ? downloaded.size() : 0;
     }
 
     @Override

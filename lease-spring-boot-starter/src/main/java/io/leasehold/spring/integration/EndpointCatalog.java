@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
@@ -66,27 +67,27 @@ final class EndpointCatalog implements ListenerSource {
                 members.put(name, ofFlow);
             }
         });
-        return update(members, endpoints).stream();
+        return update(members, endpoints.keySet()).stream();
     }
 
     private synchronized List<EndpointGroup> update(
-            Map<String, List<AbstractEndpoint>> members, Map<String, AbstractEndpoint> endpoints) {
-        members.forEach(
-                (name, ofGroup) -> groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints)));
+            Map<String, List<AbstractEndpoint>> members, Set<String> endpoints) {
+        members.forEach((name, ofGroup) ->
+                groups.computeIfAbsent(name, added -> create(name, ofGroup.get(0), endpoints.contains(name))));
         // A flow can be removed at runtime, and the next term must not start its endpoints.
         groups.forEach((name, group) -> group.setEndpoints(members.getOrDefault(name, List.of())));
         groups.values().removeIf(group -> group.endpoints().isEmpty() && !group.isFollowed());
         return List.copyOf(groups.values());
     }
 
-    private EndpointGroup create(String name, AbstractEndpoint first, Map<String, AbstractEndpoint> endpoints) {
+    private EndpointGroup create(String name, AbstractEndpoint first, boolean isEndpoint) {
         if (name.startsWith(ListenerNames.ROLE)) {
             return new IntegrationEndpoints(name.substring(ListenerNames.ROLE.length()), first, context);
         }
-        boolean matchesWildcard = endpoints.containsKey(name)
+        boolean matchesWildcard = isEndpoint
                 && first.getRole() == null
                 && first.isAutoStartup()
-                && (!InboundEndpoint.isLocal(first) || SocketClients.onlyReads(first, endpoints.values()))
+                && (!InboundEndpoint.isLocal(first) || SocketClients.onlyReads(first, context))
                 && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }

@@ -234,7 +234,6 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
             }
             // Asks every poller, because each one ends its own poll when its time is up.
             waitWhile(() -> pollers.stream().map(PollerEndpoint::delaysStop).reduce(false, Boolean::logicalOr));
-            pollers.forEach(PollerEndpoint::settleBacklog);
             awaitQuiet();
             paused.keySet().forEach(this::stop);
         } finally {

@@ -1,8 +1,8 @@
 package io.leasehold.spring.integration;
 
-import java.util.Collection;
 import java.util.Date;
 import java.util.Objects;
+import java.util.Queue;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.integration.metadata.MetadataStore;
@@ -22,12 +22,32 @@ final class FeedBacklog implements Backlog {
         return Objects.requireNonNull(new DirectFieldAccessor(source).getPropertyValue(name));
     }
 
-    /** The next leader skips the entries that have the same time as the last one. */
+    private MetadataStore store() {
+        return (MetadataStore) field("metadataStore");
+    }
+
+    private String key() {
+        return (String) field("metadataKey");
+    }
+
+    private Queue<?> entries() {
+        return (Queue<?>) field("entries");
+    }
+
     @Override
-    public int marked() {
+    public boolean hasNext() {
+        return !entries().isEmpty();
+    }
+
+    /** The next leader would skip the entries with the same time as the last one. It repeats the handled ones instead. */
+    @Override
+    public synchronized void giveBack() {
         long lastTime = (long) field(LAST_TIME);
-        return (int) ((Collection<?>) field("entries"))
-                .stream().takeWhile(entry -> timeOf(entry) <= lastTime).count();
+        Object next = entries().peek();
+        if (next != null && timeOf(next) == lastTime && String.valueOf(lastTime).equals(store().get(key()))) {
+            store().put(key(), String.valueOf(lastTime - 1));
+            new DirectFieldAccessor(source).setPropertyValue(LAST_TIME, lastTime - 1);
+        }
     }
 
     @SuppressWarnings("JavaUtilDate")
@@ -41,9 +61,9 @@ final class FeedBacklog implements Backlog {
     /** The source itself reads its mark only when it is initialized. */
     @Override
     public void dropStale() {
-        String stored = ((MetadataStore) field("metadataStore")).get((String) field("metadataKey"));
+        String stored = store().get(key());
         if (StringUtils.hasText(stored) && Long.parseLong(stored) != (long) field(LAST_TIME)) {
-            ((Collection<?>) field("entries")).clear();
+            entries().clear();
             new DirectFieldAccessor(source).setPropertyValue(LAST_TIME, Long.parseLong(stored));
         }
     }

@@ -43,6 +43,10 @@ record FileFilters(List<Object> filters) {
                                 || (isBuiltIn(filter) && !(filter instanceof ExpressionFileListFilter)));
     }
 
+    boolean areResettable() {
+        return filters.stream().anyMatch(ResettableFileListFilter.class::isInstance);
+    }
+
     /** Removes each queued item whose marks it has undone. The others stay queued, also after an exception. */
     void giveBack(Collection<?> queue, UnaryOperator<Object> fileOf) {
         Set<Object> returned = new HashSet<>();

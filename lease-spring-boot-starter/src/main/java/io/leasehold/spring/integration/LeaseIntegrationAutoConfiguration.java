@@ -4,7 +4,6 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.leaderonly.CallerCheck;
-import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -55,7 +54,7 @@ final class LeaseIntegrationAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     PollerShutdown leasePollerShutdown(FlowSources sources, ApplicationContext context) {
-        return new PollerShutdown(sources, LeaseRuntime.of(context));
+        return new PollerShutdown(context, sources);
     }
 
     @Bean

@@ -2,22 +2,46 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.spring.internal.setup.PrivateFields;
 import java.sql.SQLException;
+import java.util.List;
+import org.aopalliance.aop.Advice;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.integration.transaction.IntegrationResourceHolder;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The transaction of the poll that runs on the calling thread. */
 final class PollTransaction {
+    private static final String DATA_SOURCE = "jdbcOperations.classicJdbcTemplate.dataSource";
+
     private PollTransaction() {}
+
+    /** Like {@link #includes}, for any thread. It relies on the transaction manager of the poller's advice. */
+    static boolean willInclude(Object source, List<Advice> chain, BeanFactory beans) {
+        Object dataSource = InboundEndpoint.isFrom(source, "jdbc") ? PrivateFields.read(source, DATA_SOURCE) : null;
+        return dataSource != null
+                && chain.stream()
+                        .anyMatch(advice -> advice instanceof TransactionAspectSupport transactional
+                                && dataSource.equals(
+                                        PrivateFields.read(managerOf(transactional, beans), "dataSource")));
+    }
+
+    private static @Nullable TransactionManager managerOf(TransactionAspectSupport advice, BeanFactory beans) {
+        TransactionManager own = advice.getTransactionManager();
+        return own != null
+                ? own
+                : beans.getBeanProvider(TransactionManager.class).getIfUnique();
+    }
 
     /** Whether a rollback certainly returns what the source has taken, because its own connection is in the transaction. */
     static boolean includes(Object source) {
         if (!InboundEndpoint.isFrom(source, "jdbc") || !TransactionSynchronizationManager.isActualTransactionActive()) {
             return false;
         }
-        Object dataSource = PrivateFields.read(source, "jdbcOperations.classicJdbcTemplate.dataSource");
+        Object dataSource = PrivateFields.read(source, DATA_SOURCE);
         try {
             // Spring also binds the connections of other databases to a transaction, but leaves their auto-commit on.
             return dataSource != null

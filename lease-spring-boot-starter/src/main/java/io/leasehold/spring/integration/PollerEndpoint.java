@@ -2,38 +2,26 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.Causes;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
-import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.MessagingException;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The poller of a source that has no broker to take a message back. While the term holds, an item that a poll has taken goes down
- * its flow, unless it is certain that the next leader gets it. A stop has three steps:
- *
- * <ol>
- *   <li>It admits no further receive, and waits for the running polls, including their commits.
- *   <li>It gives the source's {@link Backlog} back where that is possible.
- *   <li>It handles the queued items that no other instance would receive.
- * </ol>
- *
- * <p>Thread-safe.
+ * its flow, unless it is certain that the next leader gets it. A stop lets a running poll continue only with its source's {@link
+ * Backlog}, waits for it and its commit, and gives the rest of the backlog back. Thread-safe.
  */
 final class PollerEndpoint extends InboundEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PollerEndpoint.class);
@@ -46,23 +34,21 @@ final class PollerEndpoint extends InboundEndpoint {
     private final Backlog backlog;
     private final boolean marksItems;
     private final MethodInterceptor advice = this::receive;
-    private final Supplier<List<QueueChannel>> queues = SingletonSupplier.of(this::findQueues);
 
     /** The threads of the running polls, each with the time from which its current receive or commit is limited. */
     private final Map<Thread, Long> polls = new HashMap<>();
 
-    /** True from the beginning of a stop until the next start. */
+    /** True from the beginning of a stop until the next poll. */
     private volatile boolean stopped;
 
-    /** Whether the application had left the poller running when the stop began. */
-    private volatile boolean wasPolling;
+    /** True until the first poll of each term, because another instance may have led meanwhile. */
+    private volatile boolean mayBeStale = true;
 
     /** True if the application has started the poller before it was found. */
     private volatile boolean lacksAdvice;
 
     private volatile long stopNs;
     private volatile long progressNs;
-    private volatile @Nullable Thread finishing;
 
     PollerEndpoint(SourcePollingChannelAdapter poller, EndpointGroup group, ApplicationContext context) {
         super(poller);
@@ -87,15 +73,14 @@ final class PollerEndpoint extends InboundEndpoint {
         if (!poller.isActive()) {
             installHooks();
             lacksAdvice = false;
-            backlog.dropStale();
         }
-        stopped = false;
     }
 
     /** Skips a poll that has waited in the executor's queue until the stop, or that is due after a freeze. */
     private void run(Runnable poll) {
         if (group.followedLease().isHeld() && begin()) {
             try {
+                dropStale();
                 poll.run();
             } finally {
                 end();
@@ -106,9 +91,19 @@ final class PollerEndpoint extends InboundEndpoint {
     private synchronized boolean begin() {
         boolean begins = !group.isStopping() && poller.isActive();
         if (begins) {
+            stopped = false;
             polls.put(Thread.currentThread(), runtime.nowNs());
         }
         return begins;
+    }
+
+    private void dropStale() {
+        synchronized (backlog) {
+            if (mayBeStale) {
+                backlog.dropStale();
+                mayBeStale = false;
+            }
+        }
     }
 
     private void end() {
@@ -123,15 +118,15 @@ final class PollerEndpoint extends InboundEndpoint {
 
     /** Runs inside the poll's transaction. An item that goes back leaves an empty poll, so that no error flow sets it aside. */
     private @Nullable Object receive(MethodInvocation poll) throws Throwable {
-        boolean isAdmitted = !isStopped() || Thread.currentThread().equals(finishing) || goesOn();
-        if (!isAdmitted || !group.followedLease().isHeld()) {
+        if ((isStopped() && !goesOn()) || !group.followedLease().isHeld()) {
             return null;
         }
         try {
             return poll.proceed();
         } catch (MessagingException failure) {
             Message<?> message = failure.getFailedMessage();
-            if (message != null && IntegrationChannel.refusalIn(failure) != null && isEnding() && tryReturn(message)) {
+            boolean isRefused = IntegrationChannel.refusalIn(failure) != null && (isStopped() || isTermEnding());
+            if (isRefused && message != null && tryReturn(message)) {
                 return null;
             }
             throw failure;
@@ -142,12 +137,11 @@ final class PollerEndpoint extends InboundEndpoint {
         return stopped || group.isStopping();
     }
 
-    private boolean isEnding() {
-        return isStopped()
-                || group.followedLease()
-                        .current()
-                        .filter(term -> !term.isSurrendering())
-                        .isEmpty();
+    private boolean isTermEnding() {
+        return group.followedLease()
+                .current()
+                .filter(term -> !term.isSurrendering())
+                .isEmpty();
     }
 
     private boolean tryReturn(Message<?> message) {
@@ -193,17 +187,20 @@ final class PollerEndpoint extends InboundEndpoint {
         stopNs = runtime.nowNs();
         progressNs = stopNs;
         polls.replaceAll((thread, sinceNs) -> stopNs);
-        wasPolling = poller.isActive() && poller.getMaxMessagesPerPoll() != 0;
         stopped = true;
     }
 
-    /** Whether a running poll continues with queued items that may be marked. They can be many, so the drain timeout applies. */
+    /**
+     * Whether a running poll takes its next queued item during a stop. The drain timeout ends that, unless a step-down would strand
+     * marked items. A shutdown takes only marked items.
+     */
     private boolean goesOn() {
-        return group.isStopping()
-                && !group.isContextClosed()
-                && hasTime()
-                && (!stopped || isWithin(group.followedLease().settings().drainTimeout(), stopNs))
-                && backlog.isInDoubt();
+        if (!group.isStopping() || !hasTime() || !backlog.hasNext()) {
+            return false;
+        }
+        boolean isEarly = !stopped || isWithin(group.followedLease().settings().drainTimeout(), stopNs);
+        boolean isMarked = backlog.marked() > 0;
+        return group.isContextClosed() ? isEarly && isMarked : isEarly || (isMarked && isTermEnding());
     }
 
     private boolean hasTime() {
@@ -232,50 +229,20 @@ final class PollerEndpoint extends InboundEndpoint {
     boolean delaysShutdown() {
         Duration limit =
                 StopTimeouts.markingPoll(group.followedLease().settings()).plus(StopTimeouts.RECEIVE);
-        return poller.isActive() && (!stopped || isWithin(limit, progressNs)) && !isBlockedForGood();
+        return poller.isActive() && (!stopped || isWithin(limit, progressNs));
     }
 
-    /** A closing context no longer polls its queues. */
-    private boolean isBlockedForGood() {
-        return group.isContextClosed() && queues.get().stream().anyMatch(queue -> queue.getRemainingCapacity() == 0);
-    }
-
-    private List<QueueChannel> findQueues() {
-        MessageChannel first = channelOf(poller);
-        HandlerTracer tracer = context.getBeanProvider(HandlerTracer.class).getIfAvailable();
-        return first == null || tracer == null
-                ? List.of()
-                : tracer.graph().downstreamOf(first).stream()
-                        .filter(channel ->
-                                channel instanceof QueueChannel && MemoryChannelCheck.holdsMessagesInMemory(channel))
-                        .map(QueueChannel.class::cast)
-                        .toList();
-    }
-
-    /** Empties the backlog. The term limits this, and so does an item that leaves the backlog as long as it was. */
-    void settleBacklog() {
-        giveBackQueued();
-        finishing = Thread.currentThread();
-        try {
-            int before = Integer.MAX_VALUE;
-            int left = backlog.marked();
-            while (left > 0 && left < before && wasPolling && hasTime() && !isBlockedForGood()) {
-                hooks.pollOnce();
-                before = left;
-                left = backlog.marked();
-            }
-        } catch (RuntimeException e) {
-            LOG.warn("Listener {} can't handle its queued items: {}", group.name(), Causes.rootType(e));
-        } finally {
-            finishing = null;
-        }
+    /** Whether an item comes again if its flow fails. */
+    boolean keepsFailedItems() {
+        return (backlog instanceof DirectoryBacklog directory && directory.marksNothing())
+                || PollTransaction.willInclude(sourceOf(poller), hooks.adviceChain(), context);
     }
 
     private void giveBackQueued() {
         try {
             backlog.giveBack();
         } catch (RuntimeException e) {
-            LOG.warn("Listener {} can't remove its queued files from their filter", group.name(), e);
+            LOG.warn("Listener {} can't undo the marks of its queued items", group.name(), e);
         }
     }
 
@@ -288,13 +255,16 @@ final class PollerEndpoint extends InboundEndpoint {
                             + " lease.drain-timeout",
                     group.name());
         }
+        // The poller's stop closes a download's filter. A poll that ends meanwhile can queue further items.
+        giveBackQueued();
         super.stop(lease);
         giveBackQueued();
+        mayBeStale = true;
         int left = backlog.marked();
         if (left > 0) {
             LOG.warn(
                     "Listener {} has stopped with {} queued items that no other instance receives. This instance handles them"
-                            + " if it leads again. Lower the source's maxFetchSize",
+                            + " if it leads again. Set the source's maxFetchSize to 1",
                     group.name(),
                     left);
         }

@@ -1,10 +1,9 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.spring.internal.setup.PrivateFields;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.integration.endpoint.AbstractEndpoint;
-import org.springframework.integration.endpoint.IntegrationConsumer;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.handler.CompositeMessageHandler;
 import org.springframework.messaging.MessageHandler;
@@ -14,15 +13,14 @@ final class SocketClients {
     private SocketClients() {}
 
     /** False if the application also sends on that connection, because each instance then needs its own replies. */
-    static boolean onlyReads(AbstractEndpoint adapter, Collection<AbstractEndpoint> all) {
+    static boolean onlyReads(AbstractEndpoint adapter, ListableBeanFactory beans) {
         boolean connects = InboundEndpoint.isFrom(adapter, "ip")
                 ? Boolean.TRUE.equals(PrivateFields.read(adapter, "isClientMode"))
                 : Boolean.FALSE.equals(PrivateFields.read(adapter, "server"));
         Object connection = connects && adapter instanceof MessageProducerSupport ? connectionOf(adapter) : null;
         return connection != null
-                && all.stream()
-                        .noneMatch(other -> other instanceof IntegrationConsumer consumer
-                                && sendsOn(connection, consumer.getHandler()));
+                && beans.getBeansOfType(MessageHandler.class, false, false).values().stream()
+                        .noneMatch(handler -> sendsOn(connection, handler));
     }
 
     private static boolean sendsOn(Object connection, MessageHandler handler) {

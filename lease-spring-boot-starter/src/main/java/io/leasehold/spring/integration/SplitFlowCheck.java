@@ -24,6 +24,7 @@ final class SplitFlowCheck implements SetupCheck {
         List<EndpointGroup> followed = sources.followedGroups();
         Set<String> pollers = followed.stream()
                 .flatMap(EndpointGroup::pollers)
+                .filter(poller -> !poller.keepsFailedItems())
                 .map(InboundEndpoint::name)
                 .collect(Collectors.toSet());
         if (pollers.isEmpty()) {

@@ -6,6 +6,8 @@ import io.leasehold.store.LeaseConfigurationException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.endpoint.AbstractEndpoint;
+import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
+import org.springframework.integration.support.management.MessageSourceManagement;
 
 /** Refuses the adapters of Spring Integration that lose messages at a hand-over in a way that no guard can prevent. */
 final class UnsafeAdapters {
@@ -15,10 +17,22 @@ final class UnsafeAdapters {
 
     static void check(AbstractEndpoint adapter, SetupProblems problems) {
         String subject = "The adapter '" + adapter.getBeanName() + "' can't follow a lease. ";
-        if (is(adapter, "ImapIdleChannelAdapter") && hidesFetchedMails(PrivateFields.read(adapter, "mailReceiver"))) {
+        if (adapter instanceof SourcePollingChannelAdapter poller
+                && poller.getMaxMessagesPerPoll() > 0
+                && takesSeveral(InboundEndpoint.sourceOf(poller))) {
             problems.add(new LeaseConfigurationException(
-                    subject + "IMAP idle marks mails before it handles them, and drops the rest when it is stopped.",
-                    "Poll the mailbox with the same receiver instead. See lease-spring-boot-starter/docs/pollers.md."));
+                    subject
+                            + "Its source takes more mails or files than a poll handles, so a hand-over would strand the rest on"
+                            + " this instance.",
+                    "Set its maxFetchSize to 1. If a mail receiver has a selector, set the poller's maxMessagesPerPoll to -1"
+                            + " instead, because a mail that isn't selected would block the others."));
+        }
+        if (is(adapter, "ImapIdleChannelAdapter") && hidesFetchedMails(PrivateFields.read(adapter, "mailReceiver"))) {
+            problems.add(
+                    new LeaseConfigurationException(
+                            subject
+                                    + "IMAP idle marks mails before it handles them, and drops the rest when it is stopped.",
+                            "Poll the mailbox instead, with a maxFetchSize of 1. See lease-spring-boot-starter/docs/pollers.md."));
         }
         if (is(adapter, "AbstractMqttMessageDrivenChannelAdapter")
                 && (PrivateFields.read(adapter, "clientManager") != null || !isAtMostOnce(adapter))) {
@@ -36,6 +50,16 @@ final class UnsafeAdapters {
                             + ". It doesn't read the adapter's offsets, so it begins with a"
                             + " snapshot, which repeats the rows."));
         }
+    }
+
+    private static boolean takesSeveral(Object source) {
+        if (Backlog.of(source) instanceof DownloadBacklog downloads) {
+            return downloads.takesFiles()
+                    && source instanceof MessageSourceManagement limit
+                    && limit.getMaxFetchSize() != 1;
+        }
+        Object receiver = InboundEndpoint.isFrom(source, "mail") ? PrivateFields.read(source, "mailReceiver") : null;
+        return hidesFetchedMails(receiver) && !Integer.valueOf(1).equals(PrivateFields.read(receiver, "maxFetchSize"));
     }
 
     /** Takes the simple name, because the packages differ between versions. */

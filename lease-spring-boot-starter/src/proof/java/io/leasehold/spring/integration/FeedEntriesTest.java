@@ -78,12 +78,26 @@ class FeedEntriesTest {
     }
 
     @Test
-    void aStopHandlesTheEntriesWithTheSameTimeAsTheLastOne() throws IOException {
+    void theSuccessorSkipsNoEntryWithTheSameTimeAsTheLastOne() throws IOException {
+        publishOnDays(1, 1, 1, 2);
+        try (SteppedLeader first = lead()) {
+            Flows.stopDuring(hold, first, Stop.SHUTDOWN);
+        }
+
+        try (SteppedLeader _ = lead()) {
+            await().untilAsserted(() -> assertThat(handled).containsExactly("0", "0", "1", "2", "3"));
+        }
+    }
+
+    @Test
+    void aPauseRepeatsNoEntryWithTheSameTime() throws IOException {
         publishOnDays(1, 1, 1, 2);
         try (SteppedLeader leader = lead()) {
-            Flows.stopDuring(hold, leader, Stop.SHUTDOWN);
+            Flows.stopDuring(hold, leader, Stop.PAUSE);
 
-            assertThat(handled).containsExactly("0", "1", "2");
+            leader.bean(LeaderLifecycle.class).resume("orders");
+
+            await().untilAsserted(() -> assertThat(handled).containsExactly("0", "1", "2", "3"));
         }
     }
 }

@@ -1,7 +1,5 @@
 package io.leasehold.spring.integration;
 
-import static org.awaitility.Awaitility.await;
-
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
 import io.leasehold.spring.support.SteppedLeader.Stop;
@@ -54,17 +52,10 @@ final class Flows {
                 .andThen(context -> context.registerBean(ThreadPoolTaskExecutor.class, () -> executor));
     }
 
-    /** In a shutdown, it returns only when the context is about to stop the pollers. */
-    static void begin(SteppedLeader leader, Stop stop) {
-        PollerShutdown phase = leader.bean(PollerShutdown.class);
-        leader.begin(stop);
-        await().until(() -> stop != Stop.SHUTDOWN || !phase.isRunning());
-    }
-
     /** Stops the leader while its poll is blocked. */
     static void stopDuring(Hold hold, SteppedLeader leader, Stop stop) {
         hold.awaitBlocked();
-        begin(leader, stop);
+        leader.begin(stop);
         hold.open();
         leader.awaitStopped();
     }

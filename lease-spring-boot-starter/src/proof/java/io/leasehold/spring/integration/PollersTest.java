@@ -6,15 +6,18 @@ import static org.mockito.Mockito.mock;
 
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeadershipAcquired;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
 import io.leasehold.spring.support.SteppedLeader.Stop;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -30,13 +33,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.amqp.inbound.AmqpMessageSource;
-import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.core.MessageSource;
-import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.PollerSpec;
 import org.springframework.integration.dsl.Pollers;
+import org.springframework.integration.dsl.StandardIntegrationFlow;
 import org.springframework.integration.endpoint.SourcePollingChannelAdapter;
 import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
 import org.springframework.integration.support.AbstractIntegrationMessageBuilder;
@@ -44,6 +47,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.messaging.support.GenericMessage;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -194,7 +198,7 @@ class PollersTest {
         try (SteppedLeader leader = new SteppedLeader(flow)) {
             SourcePollingChannelAdapter poller = leader.bean(SourcePollingChannelAdapter.class);
             hold.awaitBlocked();
-            Flows.begin(leader, Stop.SHUTDOWN);
+            leader.begin(Stop.SHUTDOWN);
             leader.assertWaitsFor(UNDER_THE_DRAIN_TIMEOUT);
             assertThat(poller.isRunning()).isTrue();
 
@@ -210,7 +214,7 @@ class PollersTest {
         PollerSpec transactional = Flows.settingAside(unlimited(), database, failed::add);
         try (SteppedLeader leader = Flows.lead(table(() -> {}), transactional, rows -> hold.passInterruptibly())) {
             hold.awaitBlocked();
-            Flows.begin(leader, Stop.SHUTDOWN);
+            leader.begin(Stop.SHUTDOWN);
 
             Duration waited = leader.advanceUntilStopped(Duration.ofMinutes(1));
 
@@ -221,21 +225,44 @@ class PollersTest {
     }
 
     @Test
-    void aShutdownDoesNotWaitForAFullQueue() {
-        QueueChannel full = new QueueChannel(1);
-        Consumer<GenericApplicationContext> flow = Flows.of(() -> IntegrationFlow.from(
-                        backlog(() -> {}),
-                        adapter -> adapter.poller(unlimited())
-                                .sendTimeout(Duration.ofDays(1).toMillis()))
-                .channel(full)
-                .get());
-        try (SteppedLeader leader = new SteppedLeader(flow)) {
-            await().until(() -> taken.get() == 2);
-
+    void theSchedulerStillAcceptsTheTasksOfTheLastMessage() {
+        CompletableFuture<TaskScheduler> scheduler = new CompletableFuture<>();
+        Consumer<Object> handler = item -> {
+            hold.pass();
+            Future<?> unused = scheduler.join().schedule(() -> {}, Instant.EPOCH);
+            handled.add(item);
+        };
+        try (SteppedLeader leader = Flows.lead(backlog(() -> {}), unlimited(), handler)) {
+            scheduler.complete(leader.bean("taskScheduler", TaskScheduler.class));
+            hold.awaitBlocked();
             leader.begin(Stop.SHUTDOWN);
+            leader.assertWaitsFor(Duration.ofMinutes(1));
+
+            hold.open();
 
             leader.awaitStopped();
-            assertThat(full.getQueueSize()).isEqualTo(1);
+            assertThat(handled).containsExactly(1);
+        }
+    }
+
+    @Test
+    void aPollerWorksInALaterTermIfTheApplicationStartsItFirst() {
+        Consumer<GenericApplicationContext> starting =
+                context -> context.addApplicationListener(ApplicationListener.forPayload(event -> {
+                    if (event instanceof LeadershipAcquired acquired && acquired.epoch() > 1) {
+                        context.getBean(StandardIntegrationFlow.class).start();
+                    }
+                }));
+        try (SteppedLeader leader =
+                new SteppedLeader(Flows.polling(backlog(() -> {}), Pollers.fixedDelay(5), handled::add)
+                        .andThen(starting))) {
+            leader.begin(Stop.STEP_DOWN);
+            leader.awaitStopped();
+            int before = handled.size();
+
+            leader.clock().advance(Duration.ofDays(1));
+
+            leader.clock().advanceUntil(() -> handled.size() > before);
         }
     }
 

@@ -114,24 +114,30 @@ class QueuedFilesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SHUTDOWN, 1, plain",
-        "SHUTDOWN, -1, plain",
-        "STEP_DOWN, 1, plain",
-        "STEP_DOWN, -1, plain",
-        "PAUSE, 10, plain",
-        "SHUTDOWN, -1, watching",
-        "SHUTDOWN, -1, rescanning"
+        "SHUTDOWN, 1, plain, 1",
+        "SHUTDOWN, -1, plain, 1",
+        "STEP_DOWN, 1, plain, 1",
+        "PAUSE, 10, plain, 10",
+        "SHUTDOWN, -1, watching, 1",
+        "STEP_DOWN, -1, rescanning, 1",
+        "STEP_DOWN, 1, own, 1"
     })
-    void theSuccessorGetsTheFilesThatASharedFilterHasAccepted(Stop stop, int limit, String scan) {
+    void theSuccessorGetsTheFilesThatASharedFilterHasAccepted(Stop stop, int limit, String scan, int beforeRelease) {
         Supplier<FileReadingMessageSource> sources = () -> {
-            FileReadingMessageSource source = directory(shared());
+            FileReadingMessageSource source = directory();
+            if (scan.equals("own")) {
+                source.setScanner(new DefaultDirectoryScanner() {});
+                source.getScanner().setFilter(shared());
+            } else {
+                source.setFilter(shared());
+            }
             source.setUseWatchService(scan.equals("watching"));
             source.setScanEachPoll(scan.equals("rescanning"));
             return source;
         };
         try (SteppedLeader first = Flows.lead(sources.get(), polls(limit), this::read)) {
             Flows.stopDuring(hold, first, stop);
-            assertThat(handled).hasSize(1);
+            assertThat(handled).hasSize(beforeRelease);
 
             assertSuccessorHandlesTheRest(sources.get(), this::read);
         }
@@ -214,28 +220,20 @@ class QueuedFilesTest {
         }
     }
 
+    /** The next poll of a cron trigger may be a day away. */
     @ParameterizedTest
-    @EnumSource
-    void filesThatStayInTheDirectoryDoNotDelayTheRelease(Stop stop) {
+    @EnumSource(names = {"STEP_DOWN", "PAUSE"})
+    void aRunningPollFinishesItsFilesButDoesNotScanThemAgain(Stop stop) {
         try (SteppedLeader leader = Flows.lead(directory(new AcceptAllFileListFilter<>()), polls(-1), this::read)) {
             Flows.stopDuring(hold, leader, stop);
-
-            assertThat(handled).hasSize(1);
-        }
-    }
-
-    @Test
-    void aStepDownLetsAPollFinishTheFilesOfAnOwnFilterButNotScanAgain() {
-        try (SteppedLeader leader = Flows.lead(directory(files -> List.of(files)), polls(-1), this::read)) {
-            Flows.stopDuring(hold, leader, Stop.STEP_DOWN);
 
             assertThat(handled).isEqualTo(ORDERS);
         }
     }
 
     @Test
-    void theDrainTimeoutEndsThePollOfAnOwnFilter() {
-        try (SteppedLeader leader = Flows.lead(directory(claiming()), polls(-1), this::read)) {
+    void theDrainTimeoutEndsThePollAndTheSuccessorGetsTheRest() {
+        try (SteppedLeader leader = Flows.lead(directory(shared()), polls(-1), this::read)) {
             hold.awaitBlocked();
             leader.begin(Stop.STEP_DOWN);
             leader.assertWaitsFor(SteppedLeader.DRAIN_TIMEOUT.multipliedBy(2));
@@ -244,6 +242,7 @@ class QueuedFilesTest {
 
             leader.awaitStopped();
             assertThat(handled).hasSize(1);
+            assertSuccessorHandlesTheRest(directory(shared()), this::read);
         }
     }
 
@@ -260,19 +259,6 @@ class QueuedFilesTest {
             leader.bean(LeaderLifecycle.class).resume("orders");
 
             await().untilAsserted(() -> assertThat(handled).isEqualTo(ORDERS));
-        }
-    }
-
-    @Test
-    void theLeaderHandlesTheMarkedFilesThatAnOwnScannerMayNotFindAgain() {
-        DefaultDirectoryScanner scanner = new DefaultDirectoryScanner() {};
-        scanner.setFilter(shared());
-        FileReadingMessageSource source = directory();
-        source.setScanner(scanner);
-        try (SteppedLeader leader = Flows.lead(source, polls(1), this::read)) {
-            Flows.stopDuring(hold, leader, Stop.SHUTDOWN);
-
-            assertThat(handled).isEqualTo(ORDERS);
         }
     }
 }

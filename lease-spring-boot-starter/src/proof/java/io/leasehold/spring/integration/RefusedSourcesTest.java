@@ -9,9 +9,12 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.Replica;
 import jakarta.mail.Flags;
 import jakarta.mail.search.FlagTerm;
+import java.io.File;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.support.GenericApplicationContext;
@@ -21,13 +24,18 @@ import org.springframework.integration.channel.QueueChannel;
 import org.springframework.integration.core.MessageSource;
 import org.springframework.integration.debezium.inbound.DebeziumMessageProducer;
 import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.dsl.PollerSpec;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.file.filters.AcceptAllFileListFilter;
+import org.springframework.integration.file.inbound.FileReadingMessageSource;
+import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
 import org.springframework.integration.mail.inbound.ImapIdleChannelAdapter;
 import org.springframework.integration.mail.inbound.ImapMailReceiver;
 import org.springframework.integration.mqtt.core.Mqttv3ClientManager;
 import org.springframework.integration.mqtt.inbound.MqttPahoMessageDrivenChannelAdapter;
 import org.springframework.integration.mqtt.inbound.Mqttv5PahoMessageDrivenChannelAdapter;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.messaging.MessageChannel;
 import org.springframework.messaging.support.GenericMessage;
 
@@ -61,11 +69,16 @@ class RefusedSourcesTest {
     }
 
     private static void standByInRoles(MessageSource<?> source, String role, MessageChannel between) {
+        standByInRoles(source, Pollers.fixedDelay(5), role, between);
+    }
+
+    private static void standByInRoles(
+            MessageSource<?> source, PollerSpec poller, String role, MessageChannel between) {
         standBy(
                 Flows.of(() -> IntegrationFlow.from(
                                 source,
                                 adapter -> adapter.id("orders.poller")
-                                        .poller(Pollers.fixedDelay(5))
+                                        .poller(poller)
                                         .role(role))
                         .channel(between)
                         .bridge(bridge -> {
@@ -93,6 +106,27 @@ class RefusedSourcesTest {
         assertThatNoException().isThrownBy(() -> standByInRoles(SUPPLIER, "handlers", new DirectChannel()));
         assertThatNoException().isThrownBy(() -> standByInRoles(SUPPLIER, "pollers", new QueueChannel()));
         assertThatNoException().isThrownBy(() -> standByInRoles(broker, "pollers", new DirectChannel()));
+    }
+
+    private static void standByWithQuery(DataSource read, DataSource transactional) {
+        standByInRoles(
+                new JdbcPollingChannelAdapter(read, "select 1"),
+                Pollers.fixedDelay(5).transactional(new DataSourceTransactionManager(transactional)),
+                "pollers",
+                new DirectChannel());
+    }
+
+    @Test
+    void aConsumerMayStopApartFromAPollerThatKeepsFailedItems(@TempDir File inbox) {
+        DataSource database = mock(DataSource.class);
+        var files = new FileReadingMessageSource();
+        files.setDirectory(inbox);
+        files.setFilter(new AcceptAllFileListFilter<>());
+
+        assertThatNoException().isThrownBy(() -> standByInRoles(files, "pollers", new DirectChannel()));
+        assertThatNoException().isThrownBy(() -> standByWithQuery(database, database));
+        assertThatThrownBy(() -> standByWithQuery(database, mock(DataSource.class)))
+                .hasStackTraceContaining("the same role");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.leasehold.spring.integration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.icegreen.greenmail.util.GreenMail;
@@ -181,7 +182,7 @@ class RemoteSourcesTest {
             };
             try (SteppedLeader first = new SteppedLeader(flow.apply(handler))) {
                 hold.awaitBlocked();
-                Flows.begin(first, stop);
+                first.begin(stop);
                 first.assertWaitsFor(Duration.ofMinutes(1));
                 hold.open();
                 first.awaitStopped();
@@ -194,7 +195,7 @@ class RemoteSourcesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"STEP_DOWN, -1, 1", "SHUTDOWN, -1, 1", "SHUTDOWN, -1, -1", "PAUSE, 5, 2", "SHUTDOWN, 1, 1"})
+    @CsvSource({"STEP_DOWN, -1, -1", "SHUTDOWN, -1, -1", "PAUSE, 5, -1", "SHUTDOWN, 1, 1"})
     void noFetchedMailIsLost(Stop stop, int fetchSize, int perPoll) {
         startMail();
 
@@ -215,21 +216,53 @@ class RemoteSourcesTest {
         }
     }
 
-    @Test
-    void aQueuedMailThatFailsDoesNotStrandTheOthers() {
+    @ParameterizedTest
+    @CsvSource({"STEP_DOWN, 10", "PAUSE, 1"})
+    void onlyAStepDownHandlesQueuedMailsAfterTheDrainTimeout(Stop stop, int count) {
         startMail();
         try (Hold hold = new Hold(1);
-                SteppedLeader leader = new SteppedLeader(pollingMail(-1, 1, mail -> {
+                SteppedLeader leader = new SteppedLeader(pollingMail(-1, -1, mail -> {
                     hold.pass();
-                    if (consume(mail).equals("order-2")) {
-                        throw new IllegalArgumentException("The order is malformed");
-                    }
                     handled.add(consume(mail));
                 }))) {
-            Flows.stopDuring(hold, leader, Stop.STEP_DOWN);
+            hold.awaitBlocked();
+            leader.begin(stop);
+            leader.assertWaitsFor(SteppedLeader.DRAIN_TIMEOUT.multipliedBy(2));
 
-            assertThat(handled).hasSize(ORDERS.size() - 1);
+            hold.open();
+
+            leader.awaitStopped();
+            assertThat(handled).hasSize(count);
         }
+    }
+
+    @Test
+    void aFailureEndsThePollAndUsesUpNoFurtherMail(CapturedOutput log) {
+        startMail();
+        try (Hold hold = new Hold(1);
+                SteppedLeader leader = new SteppedLeader(pollingMail(-1, -1, mail -> {
+                    hold.pass();
+                    throw new IllegalStateException("The shop is down");
+                }))) {
+            Flows.stopDuring(hold, leader, Stop.PAUSE);
+
+            assertThat(log).contains("has stopped with 9 queued items");
+        }
+    }
+
+    @Test
+    void aLimitedPollOfASourceThatTakesSeveralItemsIsRefused() throws IOException {
+        startMail();
+        startSftp();
+        List<Consumer<GenericApplicationContext>> flows = List.of(
+                pollingMail(-1, 1, mail -> {}),
+                pollingMail(5, 5, mail -> {}),
+                Flows.polling(downloading(-1, true), Pollers.fixedDelay(5), file -> {}),
+                Flows.polling(downloading(2, false), Pollers.fixedDelay(5), file -> {}));
+
+        assertThat(flows)
+                .allSatisfy(flow -> assertThatThrownBy(() -> new SteppedLeader(flow))
+                        .hasStackTraceContaining("Set its maxFetchSize to 1"));
     }
 
     @Test
@@ -254,7 +287,7 @@ class RemoteSourcesTest {
 
         handOver(
                 Stop.SHUTDOWN,
-                handler -> pollingMail(-1, 1, handler).andThen(context -> {
+                handler -> pollingMail(-1, -1, handler).andThen(context -> {
                     context.registerBean("executor", ThreadPoolTaskExecutor.class);
                     context.getDefaultListableBeanFactory().registerDependentBean("executor", "orders");
                 }));
@@ -262,11 +295,11 @@ class RemoteSourcesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SHUTDOWN, -1, 1, false",
+        "SHUTDOWN, -1, -1, false",
         "SHUTDOWN, -1, -1, true",
-        "SHUTDOWN, 1, -1, false",
-        "STEP_DOWN, 2, 1, false",
-        "STEP_DOWN, 2, 1, true"
+        "SHUTDOWN, 1, 1, false",
+        "STEP_DOWN, 1, 1, false",
+        "STEP_DOWN, 1, 1, true"
     })
     void noDownloadIsLost(Stop stop, int fetchSize, int perPoll, boolean deletes) throws IOException {
         startSftp();
@@ -278,7 +311,7 @@ class RemoteSourcesTest {
     }
 
     @Test
-    void aStopDownloadsNoFurtherFiles() throws IOException {
+    void aShutdownDownloadsNoFurtherFiles() throws IOException {
         startSftp();
         try (Hold hold = new Hold(1);
                 SteppedLeader leader =
@@ -286,7 +319,7 @@ class RemoteSourcesTest {
                             hold.pass();
                             handled.add(consume(file));
                         })) {
-            Flows.stopDuring(hold, leader, Stop.STEP_DOWN);
+            Flows.stopDuring(hold, leader, Stop.SHUTDOWN);
 
             assertThat(handled).hasSize(2);
         }

@@ -131,6 +131,17 @@ class SocketClientsTest {
                 .isTrue();
     }
 
+    @Test
+    void aSenderWithoutAnEndpointKeepsATcpClientOnEveryInstance() {
+        TcpNetClientConnectionFactory connections = connections();
+        var requests = new TcpSendingMessageHandler();
+        requests.setConnectionFactory(connections);
+
+        assertThat(runsOnAStandby(tcp(connections, true)
+                        .andThen(context -> context.registerBean(TcpSendingMessageHandler.class, () -> requests))))
+                .isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aWebSocketClientRunsOnAStandbyOnlyIfTheApplicationSendsOnIt(boolean sends) {

@@ -81,6 +81,8 @@ class ListenersTest {
                 .getFailure()
                 .hasStackTraceContaining("The listeners [feed] of the bean 'feeds' would run nowhere")
                 .hasStackTraceContaining("Add them to lease.listeners"));
+        unnamed.withPropertyValues("lease.listeners=")
+                .run(context -> assertThat(context).hasNotFailed());
         unnamed.withPropertyValues("lease.candidate=false")
                 .run(context -> assertThat(context).hasNotFailed());
     }

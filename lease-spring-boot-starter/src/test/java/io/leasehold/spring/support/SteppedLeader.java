@@ -67,6 +67,10 @@ public final class SteppedLeader implements AutoCloseable {
         return replica.context().getBean(type);
     }
 
+    public <T> T bean(String name, Class<T> type) {
+        return replica.context().getBean(name, type);
+    }
+
     public TestClock clock() {
         return clock;
     }

@@ -10,7 +10,7 @@ import org.springframework.context.ApplicationContext;
 
 /**
  * Refuses a {@link ListenerSource} of the application if none of its containers would run on any instance. A single container
- * may be turned off on purpose.
+ * may be turned off on purpose, and an empty {@code lease.listeners} turns them all off.
  */
 final class IdleSources {
     /** Begins the names of the starter's own sources, which exist without the application's asking. */
@@ -19,18 +19,22 @@ final class IdleSources {
     private IdleSources() {}
 
     static void check(ApplicationContext context, Predicate<ListenerContainer> follows, SetupProblems problems) {
+        if ("".equals(context.getEnvironment().getProperty("lease.listeners"))) {
+            return;
+        }
         context.getBeansOfType(ListenerSource.class).forEach((name, source) -> {
             List<? extends ListenerContainer> containers = name.startsWith(OWN_PREFIX)
                     ? List.of()
                     : source.containers().toList();
             if (!containers.isEmpty() && containers.stream().noneMatch(follows.or(IdleSources::runsEverywhere))) {
-                problems.add(new LeaseConfigurationException(
-                        "The listeners "
-                                + containers.stream()
-                                        .map(ListenerContainer::name)
-                                        .toList() + " of the bean '" + name
-                                + "' would run nowhere, because they neither follow a lease nor start by themselves.",
-                        "Add them to lease.listeners. Where they must not follow a lease, don't define that bean."));
+                problems.add(
+                        new LeaseConfigurationException(
+                                "The listeners "
+                                        + containers.stream()
+                                                .map(ListenerContainer::name)
+                                                .toList() + " of the bean '" + name
+                                        + "' would run nowhere, because they neither follow a lease nor start by themselves.",
+                                "Add them to lease.listeners. To leave them off, as in a test, set lease.listeners to an empty value."));
             }
         });
     }
