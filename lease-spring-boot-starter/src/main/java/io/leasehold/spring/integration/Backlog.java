@@ -34,6 +34,11 @@ interface Backlog {
         return 0;
     }
 
+    /** Whether the queued items are marked for all instances, even if that can be undone. */
+    default boolean isShared() {
+        return marked() > 0;
+    }
+
     /** Undoes the marks of the queued items where that is possible, so that the next leader finds them. */
     default void giveBack() {}
 

@@ -56,6 +56,11 @@ final class DirectoryBacklog implements Backlog {
     }
 
     @Override
+    public boolean isShared() {
+        return filters().areShared();
+    }
+
+    @Override
     public synchronized void giveBack() {
         if (isReversible()) {
             filters().giveBack(queue(), DirectoryBacklog::fileOf);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
@@ -87,7 +88,9 @@ final class EndpointCatalog implements ListenerSource {
         boolean matchesWildcard = isEndpoint
                 && first.getRole() == null
                 && first.isAutoStartup()
-                && (!InboundEndpoint.isLocal(first) || SocketClients.onlyReads(first, context))
+                && (!InboundEndpoint.isLocal(first)
+                        || SocketClients.onlyReads(
+                                first, (ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory()))
                 && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }

@@ -192,15 +192,16 @@ final class PollerEndpoint extends InboundEndpoint {
 
     /**
      * Whether a running poll takes its next queued item during a stop. The drain timeout ends that, unless a step-down would strand
-     * marked items. A shutdown takes only marked items.
+     * marked items. A shutdown takes only items that are marked for all instances.
      */
     private boolean goesOn() {
         if (!group.isStopping() || !hasTime() || !backlog.hasNext()) {
             return false;
         }
         boolean isEarly = !stopped || isWithin(group.followedLease().settings().drainTimeout(), stopNs);
-        boolean isMarked = backlog.marked() > 0;
-        return group.isContextClosed() ? isEarly && isMarked : isEarly || (isMarked && isTermEnding());
+        return group.isContextClosed()
+                ? isEarly && backlog.isShared()
+                : isEarly || (backlog.marked() > 0 && isTermEnding());
     }
 
     private boolean hasTime() {
@@ -264,7 +265,7 @@ final class PollerEndpoint extends InboundEndpoint {
         if (left > 0) {
             LOG.warn(
                     "Listener {} has stopped with {} queued items that no other instance receives. This instance handles them"
-                            + " if it leads again. Set the source's maxFetchSize to 1",
+                            + " if it leads again. See lease-spring-boot-starter/docs/pollers.md",
                     group.name(),
                     left);
         }

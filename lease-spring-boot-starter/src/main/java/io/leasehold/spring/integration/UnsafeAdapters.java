@@ -11,28 +11,34 @@ import org.springframework.integration.support.management.MessageSourceManagemen
 
 /** Refuses the adapters of Spring Integration that lose messages at a hand-over in a way that no guard can prevent. */
 final class UnsafeAdapters {
+    private static final String POLLERS = "lease-spring-boot-starter/docs/pollers.md";
     private static final String RECIPES = "lease-spring-boot-starter/docs/stream-recipes.md";
 
     private UnsafeAdapters() {}
 
     static void check(AbstractEndpoint adapter, SetupProblems problems) {
         String subject = "The adapter '" + adapter.getBeanName() + "' can't follow a lease. ";
-        if (adapter instanceof SourcePollingChannelAdapter poller
-                && poller.getMaxMessagesPerPoll() > 0
-                && takesSeveral(InboundEndpoint.sourceOf(poller))) {
+        Object limited = adapter instanceof SourcePollingChannelAdapter poller && poller.getMaxMessagesPerPoll() > 0
+                ? InboundEndpoint.sourceOf(poller)
+                : null;
+        if (limited != null && takesSeveralFiles(limited)) {
             problems.add(new LeaseConfigurationException(
                     subject
-                            + "Its source takes more mails or files than a poll handles, so a hand-over would strand the rest on"
-                            + " this instance.",
-                    "Set its maxFetchSize to 1. If a mail receiver has a selector, set the poller's maxMessagesPerPoll to -1"
-                            + " instead, because a mail that isn't selected would block the others."));
+                            + "It downloads more files than a poll handles, so a hand-over would strand the rest on this instance.",
+                    "Set the poller's maxMessagesPerPoll to -1. If the poller limits the handler's rate, move that limit into the"
+                            + " handler first."));
+        }
+        if (limited != null && takesSeveralMails(limited)) {
+            problems.add(new LeaseConfigurationException(
+                    subject
+                            + "It marks more mails than a poll handles, so a hand-over would strand the rest on this instance.",
+                    "Set its maxFetchSize to 1. If the receiver has a selector, first follow " + POLLERS
+                            + ", because a rejected mail would block the others."));
         }
         if (is(adapter, "ImapIdleChannelAdapter") && hidesFetchedMails(PrivateFields.read(adapter, "mailReceiver"))) {
-            problems.add(
-                    new LeaseConfigurationException(
-                            subject
-                                    + "IMAP idle marks mails before it handles them, and drops the rest when it is stopped.",
-                            "Poll the mailbox instead, with a maxFetchSize of 1. See lease-spring-boot-starter/docs/pollers.md."));
+            problems.add(new LeaseConfigurationException(
+                    subject + "IMAP idle marks mails before it handles them, and drops the rest when it is stopped.",
+                    "Poll the mailbox instead, with a maxFetchSize of 1. See " + POLLERS + "."));
         }
         if (is(adapter, "AbstractMqttMessageDrivenChannelAdapter")
                 && (PrivateFields.read(adapter, "clientManager") != null || !isAtMostOnce(adapter))) {
@@ -52,12 +58,14 @@ final class UnsafeAdapters {
         }
     }
 
-    private static boolean takesSeveral(Object source) {
-        if (Backlog.of(source) instanceof DownloadBacklog downloads) {
-            return downloads.takesFiles()
-                    && source instanceof MessageSourceManagement limit
-                    && limit.getMaxFetchSize() != 1;
-        }
+    private static boolean takesSeveralFiles(Object source) {
+        return Backlog.of(source) instanceof DownloadBacklog downloads
+                && downloads.takesFiles()
+                && source instanceof MessageSourceManagement limit
+                && limit.getMaxFetchSize() != 1;
+    }
+
+    private static boolean takesSeveralMails(Object source) {
         Object receiver = InboundEndpoint.isFrom(source, "mail") ? PrivateFields.read(source, "mailReceiver") : null;
         return hidesFetchedMails(receiver) && !Integer.valueOf(1).equals(PrivateFields.read(receiver, "maxFetchSize"));
     }

@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.PollerSpec;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.file.DefaultDirectoryScanner;
@@ -115,10 +117,10 @@ class QueuedFilesTest {
     @ParameterizedTest
     @CsvSource({
         "SHUTDOWN, 1, plain, 1",
-        "SHUTDOWN, -1, plain, 1",
+        "SHUTDOWN, 10, plain, 10",
         "STEP_DOWN, 1, plain, 1",
         "PAUSE, 10, plain, 10",
-        "SHUTDOWN, -1, watching, 1",
+        "SHUTDOWN, 1, watching, 1",
         "STEP_DOWN, -1, rescanning, 1",
         "STEP_DOWN, 1, own, 1"
     })
@@ -177,6 +179,23 @@ class QueuedFilesTest {
             first.advanceUntilStopped(Duration.ofSeconds(1));
             assertSuccessorHandlesTheRest(directory(shared()), this::read);
         }
+    }
+
+    @Test
+    void aFileThatIsRefusedBehindATransformerGoesToTheSuccessor() {
+        PollerSpec poller = polls(1).errorHandler(failed::add);
+        var flow = Flows.of(() -> IntegrationFlow.from(directory(shared()), adapter -> adapter.poller(poller))
+                .transform(File.class, File::getName)
+                .handle(message -> {
+                    hold.pass();
+                    throw new NotHolderException("The term has ended");
+                })
+                .get());
+        try (SteppedLeader first = new SteppedLeader(flow)) {
+            Flows.stopDuring(hold, first, Stop.STEP_DOWN);
+        }
+
+        assertSuccessorHandlesTheRest(directory(shared()), this::read);
     }
 
     @Test

@@ -11,8 +11,13 @@ import com.icegreen.greenmail.util.ServerSetup;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.SteppedLeader;
 import io.leasehold.spring.support.SteppedLeader.Stop;
+import jakarta.mail.Flags;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeMessage;
+import jakarta.mail.search.AndTerm;
+import jakarta.mail.search.FlagTerm;
+import jakarta.mail.search.NotTerm;
+import jakarta.mail.search.SubjectTerm;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -254,15 +259,32 @@ class RemoteSourcesTest {
     void aLimitedPollOfASourceThatTakesSeveralItemsIsRefused() throws IOException {
         startMail();
         startSftp();
-        List<Consumer<GenericApplicationContext>> flows = List.of(
-                pollingMail(-1, 1, mail -> {}),
-                pollingMail(5, 5, mail -> {}),
-                Flows.polling(downloading(-1, true), Pollers.fixedDelay(5), file -> {}),
-                Flows.polling(downloading(2, false), Pollers.fixedDelay(5), file -> {}));
 
-        assertThat(flows)
-                .allSatisfy(flow -> assertThatThrownBy(() -> new SteppedLeader(flow))
-                        .hasStackTraceContaining("Set its maxFetchSize to 1"));
+        assertRefused(pollingMail(-1, 1, mail -> {}), "maxFetchSize to 1");
+        assertRefused(pollingMail(5, 5, mail -> {}), "maxFetchSize to 1");
+        assertRefused(Flows.polling(downloading(-1, true), Pollers.fixedDelay(5), file -> {}), "PerPoll to -1");
+        assertRefused(Flows.polling(downloading(2, false), Pollers.fixedDelay(5), file -> {}), "PerPoll to -1");
+    }
+
+    private static void assertRefused(Consumer<GenericApplicationContext> flow, String remedy) {
+        assertThatThrownBy(() -> new SteppedLeader(flow)).hasStackTraceContaining(remedy);
+    }
+
+    @Test
+    void aMailThatTheSearchRejectsBlocksNoOther() {
+        startMail();
+        ImapMailReceiver receiver = receiver(1);
+        receiver.setSearchTermStrategy((flags, folder) ->
+                new AndTerm(new FlagTerm(new Flags(Flags.Flag.SEEN), false), new NotTerm(new SubjectTerm("order-0"))));
+        var flow = Flows.polling(
+                        new MailReceivingMessageSource(receiver),
+                        Pollers.fixedDelay(5),
+                        mail -> handled.add(consume(mail)))
+                .andThen(context -> context.registerBean(ImapMailReceiver.class, () -> receiver));
+
+        try (SteppedLeader _ = new SteppedLeader(flow)) {
+            await().untilAsserted(() -> assertThat(handled).isEqualTo(ORDERS.subList(1, ORDERS.size())));
+        }
     }
 
     @Test

@@ -25,9 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.endpoint.MessageProducerSupport;
+import org.springframework.integration.ip.dsl.Tcp;
+import org.springframework.integration.ip.tcp.connection.AbstractClientConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.AbstractConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.TcpNetServerConnectionFactory;
@@ -129,6 +132,31 @@ class SocketClientsTest {
 
         assertThat(runsOnAStandby(tcp(connections, clientMode).andThen(sending(requests))))
                 .isTrue();
+    }
+
+    static class ReadingConfiguration {
+        @Bean
+        IntegrationFlow orders(AbstractClientConnectionFactory connections) {
+            return IntegrationFlow.from(Tcp.inboundAdapter(connections).clientMode(true))
+                    .handle(message -> {})
+                    .get();
+        }
+    }
+
+    record OwnSender(AbstractClientConnectionFactory connections) {}
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTcpClientRunsOnAStandbyOnlyIfAnotherBeanHasItsConnection(boolean sends) {
+        assertThat(runsOnAStandby(context -> {
+                    context.registerBean(Flows.Integration.class);
+                    context.registerBean(ReadingConfiguration.class);
+                    context.registerBean(AbstractClientConnectionFactory.class, this::connections);
+                    if (sends) {
+                        context.registerBean(OwnSender.class);
+                    }
+                }))
+                .isEqualTo(sends);
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
+import io.leasehold.spring.support.Poller;
 import io.leasehold.spring.test.LeasesInMemory;
 import io.leasehold.spring.test.TestLease;
 import java.util.List;
@@ -82,6 +83,9 @@ class ListenersTest {
                 .hasStackTraceContaining("The listeners [feed] of the bean 'feeds' would run nowhere")
                 .hasStackTraceContaining("Add them to lease.listeners"));
         unnamed.withPropertyValues("lease.listeners=")
+                .run(context -> assertThat(context).hasNotFailed());
+        unnamed.withPropertyValues("lease.listeners=other")
+                .withBean("other", Poller.class)
                 .run(context -> assertThat(context).hasNotFailed());
         unnamed.withPropertyValues("lease.candidate=false")
                 .run(context -> assertThat(context).hasNotFailed());

@@ -10,7 +10,7 @@ import org.springframework.context.ApplicationContext;
 
 /**
  * Refuses a {@link ListenerSource} of the application if none of its containers would run on any instance. A single container
- * may be turned off on purpose, and an empty {@code lease.listeners} turns them all off.
+ * may be turned off on purpose, and so may all those that a {@code lease.listeners} omits.
  */
 final class IdleSources {
     /** Begins the names of the starter's own sources, which exist without the application's asking. */
@@ -19,7 +19,7 @@ final class IdleSources {
     private IdleSources() {}
 
     static void check(ApplicationContext context, Predicate<ListenerContainer> follows, SetupProblems problems) {
-        if ("".equals(context.getEnvironment().getProperty("lease.listeners"))) {
+        if (context.getEnvironment().containsProperty("lease.listeners")) {
             return;
         }
         context.getBeansOfType(ListenerSource.class).forEach((name, source) -> {
