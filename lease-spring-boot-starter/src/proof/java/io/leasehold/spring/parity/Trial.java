@@ -128,7 +128,9 @@ record Trial(String url, Class<?> bean, Body body, boolean shutsDown) {
         ManualScheduler scheduler = new ManualScheduler(at("01 01:00"));
         Container container = new Container();
         context.registerBean("taskScheduler", ManualScheduler.class, () -> scheduler);
-        context.registerBean(ListenerSource.class, () -> () -> Stream.of(container));
+        if (isListener()) {
+            context.registerBean(ListenerSource.class, () -> () -> Stream.of(container));
+        }
         context.registerBean(ThreadPoolTaskExecutor.class);
         context.refresh();
         if (leasehold) {
