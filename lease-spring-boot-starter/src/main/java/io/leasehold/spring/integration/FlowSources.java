@@ -176,7 +176,7 @@ final class FlowSources implements Receiver.Finder {
         return Delivery.UNKNOWN;
     }
 
-    private static boolean hasSharedFilter(Object source) {
+    static boolean hasSharedFilter(Object source) {
         return Stream.of("scanner.filter", "synchronizer.filter", "filter")
                 .anyMatch(path -> FileFilters.at(source, path).areShared());
     }

@@ -250,6 +250,36 @@ class QueuedFilesTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aShutdownFinishesTheAcceptedFilesWithoutAnInterruptAndAcceptsNoOthers(boolean withExecutor)
+            throws IOException {
+        try (SteppedLeader leader = withExecutor
+                ? new SteppedLeader(Flows.inExecutor(directory(shared()), polls(-1), this::read))
+                : Flows.lead(directory(shared()), polls(-1), this::read)) {
+            hold.awaitBlocked();
+            Files.createFile(inbox.resolve("order-99"));
+
+            Flows.stopDuring(hold, leader, Stop.SHUTDOWN);
+
+            assertThat(handled).isEqualTo(ORDERS);
+            assertThat(shared().filterFiles(inbox.toFile().listFiles()))
+                    .extracting(File::getName)
+                    .containsExactly("order-99");
+        }
+    }
+
+    @Test
+    void anEndlessDirectoryThatIsReadOneFileAtATimeDoesNotDelayTheRelease() {
+        var source = new FileReadingMessageSource(1);
+        source.setDirectory(inbox.toFile());
+        try (SteppedLeader leader = Flows.lead(source, polls(-1), this::read)) {
+            Flows.stopDuring(hold, leader, Stop.STEP_DOWN);
+
+            assertThat(handled).hasSize(1);
+        }
+    }
+
     @Test
     void theDrainTimeoutEndsThePollAndTheSuccessorGetsTheRest() {
         try (SteppedLeader leader = Flows.lead(directory(shared()), polls(-1), this::read)) {

@@ -347,6 +347,17 @@ class RemoteSourcesTest {
         }
     }
 
+    @Test
+    void aStreamedFileIsMarkedForAllInstancesOnlyByASharedFilter() throws IOException {
+        startSftp();
+        var source = new SftpStreamingMessageSource(new SftpRemoteFileTemplate(sessions()));
+        assertThat(FlowSources.hasSharedFilter(source)).isFalse();
+
+        source.setFilter(sharedFilter());
+
+        assertThat(FlowSources.hasSharedFilter(source)).isTrue();
+    }
+
     /** The SFTP client fails if it is interrupted. */
     @Test
     void streamingLosesNoFile() throws IOException {

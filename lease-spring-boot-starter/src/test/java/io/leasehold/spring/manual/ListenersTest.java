@@ -93,11 +93,12 @@ class ListenersTest {
 
     @Test
     void aListenerSourceMayHaveAContainerThatIsTurnedOff() {
+        FeedClient running = new FeedClient();
+        running.start();
         FeedClient replay = new FeedClient();
         List<ListenerContainer> containers =
-                List.of(new ListenerContainer("feed", new FeedClient()), new ListenerContainer("replay", replay));
+                List.of(new ListenerContainer("feed", running), new ListenerContainer("replay", replay));
         Applications.with()
-                .withPropertyValues("lease.listeners=feed")
                 .withUserConfiguration(LeasesInMemory.class)
                 .withBean(ListenerSource.class, () -> containers::stream)
                 .run(context -> {
