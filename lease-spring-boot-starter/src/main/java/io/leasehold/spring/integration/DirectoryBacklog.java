@@ -32,7 +32,7 @@ final class DirectoryBacklog implements Backlog {
         return FileFilters.at(source, "scanner.filter");
     }
 
-    /** Whether a scan would find the queued files again, once they are unmarked. With shared marks, that is their only chance. */
+    /** Whether a scan would find the queued files again, once they are unmarked. Shared marks are always undone. */
     private boolean isReversible() {
         Object directory = PrivateFields.read(source, "directoryExpression");
         return filters().areShared()

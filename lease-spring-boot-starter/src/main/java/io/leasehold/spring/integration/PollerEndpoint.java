@@ -44,7 +44,7 @@ final class PollerEndpoint extends InboundEndpoint {
     /** True until the first poll of each term, because another instance may have led meanwhile. */
     private volatile boolean mayBeStale = true;
 
-    /** True if the application has started the poller before it was found. */
+    /** True if the poller was already running when the advice was added. */
     private volatile boolean lacksAdvice;
 
     private volatile long stopNs;
@@ -107,7 +107,7 @@ final class PollerEndpoint extends InboundEndpoint {
     }
 
     private void end() {
-        // The stop may have ceased to wait for this poll.
+        // This poll may have outlasted the stop.
         if (stopped && !poller.isActive()) {
             giveBackQueued();
         }
@@ -154,7 +154,7 @@ final class PollerEndpoint extends InboundEndpoint {
         return returns;
     }
 
-    /** A closing context rejects scheduled tasks, and the next leader would repeat a message that has failed halfway. */
+    /** Leaves rows to the next leader if a rollback returns them, because a shutdown could cut their handler off halfway. */
     @Override
     boolean tryGiveBackPrefetched(Message<?> message) {
         if (group.isContextClosed() && PollTransaction.includes(sourceOf(poller))) {

@@ -13,7 +13,7 @@ import org.springframework.context.ApplicationContext;
  * may be turned off on purpose, and so may all those that a {@code lease.listeners} omits.
  */
 final class IdleSources {
-    /** Begins the names of the starter's own sources, which exist without the application's asking. */
+    /** The prefix of the starter's own sources. They are auto-configured, so they may well be unused. */
     private static final String OWN_PREFIX = "lease";
 
     private IdleSources() {}
