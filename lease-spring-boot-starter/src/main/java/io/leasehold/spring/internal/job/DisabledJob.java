@@ -4,6 +4,8 @@ import io.leasehold.Lease;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.work.LeaseJobs;
+import io.leasehold.spring.internal.work.RecordBatch;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,6 +19,7 @@ final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.Recorder {
     private final RecordEntry entry;
     private final BooleanSupplier cancelled;
     private volatile boolean unwritten;
+    private volatile boolean awaitsBatch;
 
     DisabledJob(MethodSchedules schedules, String name, BooleanSupplier cancelled) {
         this.formerNames = schedules.formerNames();
@@ -28,8 +31,25 @@ final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.Recorder {
     public void onTerm(@Nullable Lease term) {
         if (term != null && term.keepsState()) {
             unwritten = true;
-            storeAgain(term);
+            awaitsBatch = true;
         }
+    }
+
+    @Override
+    public void addFirstRecord(Lease term, RecordBatch batch) {
+        if (awaitsBatch) {
+            awaitsBatch = false;
+            JobRecord record = recordToWrite(term);
+            batch.add(record == null ? Map.of() : entry.prepareWrite(term, record), () -> unwritten = false);
+        }
+    }
+
+    private @Nullable JobRecord recordToWrite(Lease term) {
+        if (!unwritten || isCancelled()) {
+            return null;
+        }
+        formerNames.remember(term);
+        return entry.disabled(term);
     }
 
     @Override
@@ -40,9 +60,9 @@ final class DisabledJob implements LeaseJobs.Entry, LeaseJobs.Recorder {
     @Override
     public void storeAgain(Lease term) {
         try {
-            if (unwritten && !isCancelled()) {
-                formerNames.remember(term);
-                entry.markDisabled(term);
+            JobRecord record = recordToWrite(term);
+            if (record != null) {
+                entry.write(term, record);
             }
             unwritten = false;
         } catch (RuntimeException e) {

@@ -42,6 +42,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     /** The late beans by their creating thread and task. Several threads can create such beans at once. */
     private final Map<Thread, Map<String, MethodSchedules>> lateByThread = new WeakHashMap<>();
 
+    private final Registrations registrations = new Registrations();
     private @Nullable ScheduledTaskRegistrar registrar;
     private boolean hasJobs;
     private boolean installed;
@@ -74,7 +75,10 @@ public final class JobConfigurer implements SchedulingConfigurer {
         }
         known.add(schedules);
         byName.put(method.name(), schedules);
-        hasJobs |= method.lease() != null;
+        if (method.lease() != null) {
+            hasJobs = true;
+            registrations.expect(schedules);
+        }
         install();
         return registrar != null;
     }
@@ -89,6 +93,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
                         .get()
                         .jobs()
                         .add(method.name(), number, name -> new DisabledJob(schedules, name, cancelled));
+                registrations.added(schedules);
             }
         }
     }
@@ -116,7 +121,8 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private synchronized void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
         if (registrar != null && scheduler != null && hasJobs && !installed) {
-            registrar.setTaskScheduler(new JobScheduler(scheduler, this::methodOf, this::runningBeside, records));
+            registrar.setTaskScheduler(
+                    new JobScheduler(scheduler, this::methodOf, this::runningBeside, registrations::added, records));
             installed = true;
         }
     }

@@ -7,10 +7,13 @@ import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.work.CallLimit;
 import io.leasehold.spring.internal.work.LeaseJobs;
+import io.leasehold.spring.internal.work.RecordBatch;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,13 +35,16 @@ final class JobRecorder implements LeaseJobs.Recorder {
     private final Mode mode;
     private final Clock clock;
     private final RunCounts counts;
-    private final Object writing = new Object();
+    private final Lock writing = new ReentrantLock();
     private @Nullable Lease term;
     private @Nullable JobRecord record;
     private @Nullable JobRecord inherited;
 
     /** Whether the state lacks the record, because its write has failed or is left to {@link #storeAgain}. */
     private volatile boolean unwritten;
+
+    /** Whether the term's first record waits for those of the other jobs. */
+    private volatile boolean awaitsBatch;
 
     private @Nullable Instant reported;
     private boolean warned;
@@ -65,7 +71,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
     }
 
     /**
-     * Opens the record at the start of a term. A new record is stored, or the next leader couldn't tell that the first run was missed.
+     * Opens the record at the start of a term. A new record has to be stored, or the next leader couldn't tell that the first
+     * run was missed. That is left to {@link #addFirstRecord}, or to a run that begins earlier.
      *
      * @param first the first time if there is no record
      * @param early the time of a run that doesn't follow the record; null if there is none
@@ -78,18 +85,43 @@ final class JobRecorder implements LeaseJobs.Recorder {
             opened = open(current, first);
             warnOfOldRecord(current);
             warnOfFutureRun();
-            synchronized (writing) {
+            whileWriting(() -> {
                 if (isIdleIn(current)) {
                     bringForward(early);
-                    store(current);
+                    unwritten = isStored() && !entry.holds(current, latest());
+                    awaitsBatch = unwritten;
                 }
-            }
+            });
         } catch (RuntimeException e) {
-            if (!current.isSurrendering()) {
-                LOG.warn("{}: the job {} can't use its record: {}", current, name, Failures.describe(e));
-            }
+            warnOfFailure(current, e);
         }
         return opened;
+    }
+
+    private void warnOfFailure(Lease current, RuntimeException failure) {
+        if (!current.isSurrendering()) {
+            LOG.warn("{}: the job {} can't use its record: {}", current, name, Failures.describe(failure));
+        }
+    }
+
+    @Override
+    public void addFirstRecord(Lease current, RecordBatch batch) {
+        if (awaitsBatch) {
+            batch.hold(writing);
+            if (awaitsBatch && isIdleIn(current)) {
+                awaitsBatch = false;
+                batch.add(entry.prepareWrite(current, latest()), () -> unwritten = false);
+            }
+        }
+    }
+
+    private void whileWriting(Runnable action) {
+        writing.lock();
+        try {
+            action.run();
+        } finally {
+            writing.unlock();
+        }
     }
 
     /** The record stays as it is. A write could fail the application's transactions, or hide a run that is really missed. */
@@ -170,15 +202,22 @@ final class JobRecorder implements LeaseJobs.Recorder {
         return done;
     }
 
-    /** Waits for {@link #storeAgain}, which must not overwrite the record of this run. */
-    void begin(Instant time) {
-        synchronized (writing) {
+    /** Waits for other writes, which must not overwrite the record of this run. */
+    void begin(Lease current, Instant time) {
+        whileWriting(() -> {
+            try {
+                if (awaitsBatch && isIdleIn(current)) {
+                    store(current);
+                }
+            } catch (RuntimeException e) {
+                warnOfFailure(current, e);
+            }
             synchronized (this) {
                 Instant now = clock.instant();
                 reported = null;
                 counts.begin(now, following(time, now));
             }
-        }
+        });
     }
 
     /** Adds the completed run to the thread's transaction, and returns the record that commits with it. */
@@ -273,7 +312,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
         if (!isStored()) {
             return;
         }
-        synchronized (writing) {
+        whileWriting(() -> {
+            awaitsBatch = false;
             JobRecord latest = latest();
             if (!entry.holds(current, latest)) {
                 // The write isn't retried after the term: a run that has outlived its term may be incomplete.
@@ -281,7 +321,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
                 entry.write(current, latest);
             }
             unwritten = false;
-        }
+        });
     }
 
     @Override
@@ -291,8 +331,8 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     @Override
     public void storeAgain(Lease current) {
-        synchronized (writing) {
-            if (unwritten && current.isHeld() && isIdleIn(current)) {
+        whileWriting(() -> {
+            if (unwritten && !awaitsBatch && current.isHeld() && isIdleIn(current)) {
                 try {
                     store(current);
                     LOG.debug("{}: the record of the job {} is written now", current, name);
@@ -300,7 +340,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
                     LOG.debug("{}: the record of the job {} still can't be written", current, name, e);
                 }
             }
-        }
+        });
     }
 
     private synchronized boolean isIdleIn(Lease current) {

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
@@ -24,19 +25,23 @@ final class JobScheduler implements TaskScheduler {
     private final TaskScheduler delegate;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
     private final Function<Runnable, List<String>> runningBeside;
-
+    private final Consumer<MethodSchedules> onAdded;
     private final boolean records;
 
-    /** @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule */
+    /**
+     * @param methods finds the {@code @LeaderOnly} method of a task, given a key for its schedule
+     * @param onAdded called after each new job
+     */
     JobScheduler(
             TaskScheduler delegate,
             BiFunction<Runnable, Object, @Nullable MethodSchedules> methods,
             Function<Runnable, List<String>> runningBeside,
+            Consumer<MethodSchedules> onAdded,
             boolean records) {
         this.delegate = delegate;
         this.methods = methods;
         this.runningBeside = runningBeside;
-
+        this.onAdded = onAdded;
         this.records = records;
     }
 
@@ -97,10 +102,10 @@ final class JobScheduler implements TaskScheduler {
         int others = schedule instanceof Schedule.Once ? method.schedules() : 0;
         Mode mode = method.catchUp() == null || others > 0 ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
-        return lease.jobs()
-                .add(method.name(), others + 1, name -> create(definition, schedules.entry(name), clock))
-                .timer
-                .future();
+        ScheduledJob job =
+                lease.jobs().add(method.name(), others + 1, name -> create(definition, schedules.entry(name), clock));
+        onAdded.accept(schedules);
+        return job.timer.future();
     }
 
     private ScheduledJob create(JobDefinition definition, RecordEntry entry, Clock clock) {

@@ -108,6 +108,11 @@ final class MethodSchedules {
         return scheduled.size() + disabled < method.schedules() && scheduled.add(schedule);
     }
 
+    /** Whether each cron expression and interval has its task, or is switched off. */
+    synchronized boolean isComplete() {
+        return scheduled.size() + disabled >= method.schedules();
+    }
+
     synchronized boolean hasTasks() {
         return !scheduled.isEmpty();
     }

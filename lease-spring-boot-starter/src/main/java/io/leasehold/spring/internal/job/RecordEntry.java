@@ -117,14 +117,15 @@ final class RecordEntry {
     }
 
     /**
-     * Stores {@code cron -} as the record's schedule. A leader treats that as a changed schedule, so it doesn't catch up
-     * the times during which the job was switched off.
+     * The record with {@code cron -} as its schedule; null if there is nothing to change. A leader treats that as a changed
+     * schedule, so it doesn't catch up the times during which the job was switched off.
      */
-    void markDisabled(Lease term) {
+    @Nullable
+    JobRecord disabled(Lease term) {
         JobRecord found = parse(text(term));
-        if (found != null && !found.schedule().equals(DISABLED)) {
-            write(term, found.withSchedule(DISABLED, Schedule.NEVER, found.updated()));
-        }
+        return found == null || found.schedule().equals(DISABLED)
+                ? null
+                : found.withSchedule(DISABLED, Schedule.NEVER, found.updated());
     }
 
     /** Whether a leader that records the job with this schedule would continue from a stored record. */
@@ -148,8 +149,13 @@ final class RecordEntry {
 
     /** Writes outside any transaction. */
     void write(Lease term, JobRecord record) {
+        state(term).commitAlone(prepareWrite(term, record), Set.of());
+    }
+
+    /** Returns the entry to commit. */
+    Map<String, String> prepareWrite(Lease term, JobRecord record) {
         keepInOrder(term);
-        state(term).commitAlone(Map.of(key, record.format()), Set.of());
+        return Map.of(key, record.format());
     }
 
     /**

@@ -54,7 +54,7 @@ public final class RunAttempt {
     /** Notes the start, calls the remaining advice, such as {@code @Transactional}, and records the outcome. */
     @Nullable
     Object call(Lease term, MethodInvocation invocation) throws Throwable {
-        recorder.begin(run.time());
+        recorder.begin(term, run.time());
         TIME.set(run.time());
         boolean threw = true;
         Throwable thrown = null;

@@ -1,8 +1,10 @@
 package io.leasehold.spring.internal.work;
 
 import io.leasehold.Lease;
+import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobRun;
 import io.leasehold.spring.JobStatus;
+import io.leasehold.spring.LeaderOnly;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +16,13 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The scheduled jobs that follow one lease, from its application context and from child contexts. Thread-safe. */
 public final class LeaseJobs {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
+
     /** One schedule of one method. */
     public interface Entry {
         /** Called with each new term, and with null when it ends. */
@@ -80,6 +86,9 @@ public final class LeaseJobs {
     public interface Recorder {
         /** Whether the state lacks the latest record, because its write has failed or was deferred. */
         boolean isUnwritten();
+
+        /** Adds the record that {@link Entry#onTerm} has left unwritten, unless that has been tried. May block. */
+        void addFirstRecord(Lease term, RecordBatch batch);
 
         /** Writes an unwritten record, unless a run is about to write it. May block, and doesn't throw. */
         void storeAgain(Lease term);
@@ -151,10 +160,37 @@ public final class LeaseJobs {
                     .forEach(Control::warnOfDroppedRequest);
         }
         jobs.values().forEach(job -> job.onTerm(current));
+        writeFirstRecords();
     }
 
-    /** Writes the job records whose writes have failed or were deferred. May block. */
+    /**
+     * Writes the records of the jobs that are new or changed in this term, in one commit. To be called after the last
+     * {@link #add} of a series. May block, and doesn't throw.
+     */
+    public void writeFirstRecords() {
+        Lease current = term;
+        if (current != null) {
+            writeFirstRecords(current);
+        }
+    }
+
+    private void writeFirstRecords(Lease current) {
+        try (RecordBatch batch = new RecordBatch()) {
+            jobs.values().forEach(job -> job.recorder().addFirstRecord(current, batch));
+            batch.commit(current);
+        } catch (RuntimeException e) {
+            if (!current.isSurrendering()) {
+                LOG.warn(
+                        "{}: the records of new or changed jobs can't be written yet: {}",
+                        current,
+                        Failures.describe(e));
+            }
+        }
+    }
+
+    /** Writes the records whose writes have failed or were deferred. Retries each alone, so that none blocks another. May block. */
     public void writeRecords(Lease current) {
+        writeFirstRecords(current);
         jobs.values().forEach(job -> job.recorder().storeAgain(current));
     }
 
