@@ -445,6 +445,11 @@ public final class LeaderLease implements AutoCloseable {
     /** Delegates each call to the state of the current term. */
     private final class CurrentState implements LeaderState {
         @Override
+        public Optional<String> get(String key) {
+            return requireCurrent().state().get(key);
+        }
+
+        @Override
         public Map<String, String> entries() {
             return requireCurrent().state().entries();
         }

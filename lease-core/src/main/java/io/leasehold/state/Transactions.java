@@ -2,6 +2,7 @@ package io.leasehold.state;
 
 import java.sql.Connection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,11 @@ public interface Transactions {
         @Override
         public Map<String, String> entries(TermState state) {
             return state.acknowledged();
+        }
+
+        @Override
+        public Optional<String> get(TermState state, String key) {
+            return state.acknowledged(key);
         }
     };
 
@@ -45,6 +51,17 @@ public interface Transactions {
      * @return an unmodifiable map
      */
     Map<String, String> entries(TermState state);
+
+    /**
+     * One of the {@link #entries}. Override it if that method copies the state.
+     *
+     * @param state the state
+     * @param key any text
+     * @return the value, or empty
+     */
+    default Optional<String> get(TermState state, String key) {
+        return Optional.ofNullable(entries(state).get(key));
+    }
 
     /**
      * Runs work that only the holder of a state may do. Its transactions are fenced where possible, even without a commit of the
@@ -106,6 +123,15 @@ public interface Transactions {
 
         /** {@return the entries without the changes of open transactions, as an unmodifiable map} */
         Map<String, String> acknowledged();
+
+        /**
+         * {@return one of the {@link #acknowledged()} entries, or empty}
+         *
+         * @param key any text
+         */
+        default Optional<String> acknowledged(String key) {
+            return Optional.ofNullable(acknowledged().get(key));
+        }
 
         /**
          * Changes the state as a part of a transaction, or only fences it. To be called just before the transaction commits.

@@ -2,6 +2,7 @@ package io.leasehold.internal.json;
 
 import io.leasehold.internal.json.Json.UnreadableException;
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -96,17 +97,39 @@ final class Fields {
     byte[] toBytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
-            write(generator);
+            write(generator, values);
         }
         return bytes.toByteArray();
     }
 
-    private void write(JsonGenerator generator) {
+    static long sizeOf(Map<String, String> entries) {
+        ByteCounter counter = new ByteCounter();
+        try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), counter)) {
+            write(generator, entries);
+        }
+        return counter.bytes;
+    }
+
+    private static final class ByteCounter extends OutputStream {
+        private long bytes;
+
+        @Override
+        public void write(int value) {
+            bytes++;
+        }
+
+        @Override
+        public void write(byte[] values, int offset, int length) {
+            bytes += length;
+        }
+    }
+
+    private static void write(JsonGenerator generator, Map<String, ?> values) {
         generator.writeStartObject();
-        for (Map.Entry<String, Object> field : values.entrySet()) {
+        for (Map.Entry<String, ?> field : values.entrySet()) {
             generator.writeName(field.getKey());
             switch (field.getValue()) {
-                case Fields object -> object.write(generator);
+                case Fields object -> write(generator, object.values);
                 case Long number -> generator.writeNumber(number);
                 case Boolean flag -> generator.writeBoolean(flag);
                 case null, default -> generator.writeString((String) field.getValue());

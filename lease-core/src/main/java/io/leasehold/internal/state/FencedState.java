@@ -3,6 +3,7 @@ package io.leasehold.internal.state;
 import io.leasehold.NotHolderException;
 import io.leasehold.SurrenderReason;
 import io.leasehold.internal.LeaseClock.Moment;
+import io.leasehold.internal.state.StateChange.Kind;
 import io.leasehold.internal.telemetry.Telemetry;
 import io.leasehold.internal.term.StateOwner;
 import io.leasehold.internal.transaction.OutcomeUnanswered;
@@ -62,9 +63,9 @@ public final class FencedState extends TransactionalState {
         this.telemetry = telemetry;
         this.workers = workers;
         this.outcomes = new CommitOutcomes(term, telemetry.counters(), onHigherEpoch, requestStep);
-        this.committer = new GroupCommitter(term, session, outcomes, telemetry.observers(), workers);
-        this.replacement = new StateReplacement(term, committer);
         this.sizeLimit = new StateSizeLimit(term.settings().name(), session);
+        this.committer = new GroupCommitter(term, session, sizeLimit, outcomes, telemetry.observers(), workers);
+        this.replacement = new StateReplacement(term, committer);
     }
 
     /**
@@ -82,8 +83,16 @@ public final class FencedState extends TransactionalState {
 
     @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
+        commitAlone(changeOf(entries, removals, Kind.COMMIT));
+    }
+
+    @Override
+    public void commitCopy(Map<String, String> entries, Set<String> removals) {
+        commitAlone(changeOf(entries, removals, Kind.UNLIMITED));
+    }
+
+    private void commitAlone(StateChange change) {
         requireNotStale("commit");
-        StateChange change = changeOf(entries, removals);
         sizeLimit.check(change);
         committer.commit(change);
     }
@@ -93,11 +102,13 @@ public final class FencedState extends TransactionalState {
     @Override
     public Transactions.Ending joinWith(Write write, Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
-        StateChange change = changeOf(entries, removals);
+        StateChange change = changeOf(entries, removals, Kind.COMMIT);
         sizeLimit.check(change);
         UnaryOperator<Map<String, String>> update = before -> {
             committer.requireNotReplaced();
-            return change.appliedTo(before);
+            Map<String, String> after = change.appliedTo(before);
+            sizeLimit.checkCommonLimit(before, after);
+            return after;
         };
         try {
             // The time left in the term becomes the transaction's idle timeout, so a frozen leader loses the lock.
@@ -150,7 +161,7 @@ public final class FencedState extends TransactionalState {
     @Override
     public void commitAfterTransaction(Map<String, String> entries, Set<String> removals) {
         try {
-            StateChange change = changeOf(entries, removals);
+            StateChange change = changeOf(entries, removals, Kind.UNLIMITED);
             commitWithRetries(change);
             change.reportCommit();
         } catch (Throwable e) {
@@ -174,7 +185,7 @@ public final class FencedState extends TransactionalState {
 
     /** See {@link io.leasehold.LeaderLease#replaceState}. */
     public void replace(Map<String, String> entries) {
-        StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), true, Map.of());
+        StateChange change = new StateChange(ReservedEntries.hide(entries), Set.of(), Kind.REPLACEMENT, Map.of());
         sizeLimit.check(change);
         Set<String> removed = new HashSet<>(
                 ReservedEntries.hide(replacement.run(change, session::entries)).keySet());

@@ -40,6 +40,7 @@ final class GroupCommitter {
 
     private final StateOwner term;
     private final StateSession session;
+    private final StateSizeLimit sizeLimit;
     private final CommitOutcomes outcomes;
     private final Observers observers;
     private final Executor workers;
@@ -50,9 +51,15 @@ final class GroupCommitter {
     private long verificationsDone;
 
     GroupCommitter(
-            StateOwner term, StateSession session, CommitOutcomes outcomes, Observers observers, Executor workers) {
+            StateOwner term,
+            StateSession session,
+            StateSizeLimit sizeLimit,
+            CommitOutcomes outcomes,
+            Observers observers,
+            Executor workers) {
         this.term = term;
         this.session = session;
+        this.sizeLimit = sizeLimit;
         this.outcomes = outcomes;
         this.observers = observers;
         this.workers = workers;
@@ -252,6 +259,9 @@ final class GroupCommitter {
             writeObserved(before -> {
                 Map<String, String> next = new HashMap<>(before);
                 batch.forEach(commit -> commit.change.applyTo(next));
+                if (batch.stream().allMatch(commit -> commit.change.kind() == StateChange.Kind.COMMIT)) {
+                    sizeLimit.checkCommonLimit(before, next);
+                }
                 return next;
             });
         } catch (StateFenceException e) {

@@ -2,10 +2,9 @@ package io.leasehold.internal.state;
 
 import java.util.AbstractMap;
 import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The entries of a state that belong to Leasehold. The application doesn't see them, and a replacement of the state keeps them. */
@@ -46,9 +45,10 @@ public final class ReservedEntries {
             public Set<Entry<String, String>> entrySet() {
                 Set<Entry<String, String>> entries = visible;
                 if (entries == null) {
-                    entries = all.entrySet().stream()
-                            .filter(entry -> !isReserved(entry.getKey()))
-                            .collect(Collectors.toCollection(LinkedHashSet::new));
+                    // A set of entries would be slow, because all whose key equals their value have one hash code.
+                    Map<String, String> copy = new LinkedHashMap<>(all);
+                    copy.keySet().removeIf(ReservedEntries::isReserved);
+                    entries = copy.entrySet();
                     visible = entries;
                 }
                 return entries;

@@ -9,8 +9,15 @@ import java.util.Set;
  *
  * @param ordered a live view of the rules for the state's ordered entries
  */
-record StateChange(
-        Map<String, String> entries, Set<String> removals, boolean replacesAll, Map<String, OrderedEntry> ordered) {
+record StateChange(Map<String, String> entries, Set<String> removals, Kind kind, Map<String, OrderedEntry> ordered) {
+
+    enum Kind {
+        COMMIT,
+        /** Copies checkpoints, or follows committed work. The common size limit must not lose either. */
+        UNLIMITED,
+        /** An import that removes all other entries of the application. */
+        REPLACEMENT
+    }
 
     StateChange {
         entries = Map.copyOf(entries);
@@ -28,7 +35,7 @@ record StateChange(
     }
 
     StateChange(Map<String, String> entries, Set<String> removals) {
-        this(entries, removals, false, Map.of());
+        this(entries, removals, Kind.COMMIT, Map.of());
     }
 
     /** A {@code CharsetEncoder} would copy the text, and a change is checked at each stage of its route. */
@@ -53,7 +60,7 @@ record StateChange(
     }
 
     void applyTo(Map<String, String> state) {
-        if (replacesAll) {
+        if (kind == Kind.REPLACEMENT) {
             state.keySet().removeIf(key -> !ReservedEntries.isReserved(key));
         }
         removals.forEach(state::remove);

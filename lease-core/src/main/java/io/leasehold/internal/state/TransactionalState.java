@@ -8,6 +8,7 @@ import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
@@ -68,6 +69,15 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
     }
 
     @Override
+    public final Optional<String> get(String key) {
+        requireUsable("read its state");
+        return ReservedEntries.isReserved(key) ? Optional.empty() : transactions.get(this, key);
+    }
+
+    /** Like {@link #commitAlone}, for checkpoints that were stored elsewhere. Only the store's size limit applies. */
+    public abstract void commitCopy(Map<String, String> entries, Set<String> removals);
+
+    @Override
     public final void commit(Map<String, String> entries, Set<String> removals) {
         StateChange change = new StateChange(entries, removals);
         ReservedEntries.requireNone(change.entries().keySet());
@@ -102,8 +112,8 @@ public abstract class TransactionalState implements LeaderState, Transactions.Te
         ordered.putIfAbsent(key, rule);
     }
 
-    final StateChange changeOf(Map<String, String> entries, Set<String> removals) {
-        return new StateChange(entries, removals, false, ordered);
+    final StateChange changeOf(Map<String, String> entries, Set<String> removals, StateChange.Kind kind) {
+        return new StateChange(entries, removals, kind, ordered);
     }
 
     private boolean isDeferrable(Map<String, String> entries, Set<String> removals) {

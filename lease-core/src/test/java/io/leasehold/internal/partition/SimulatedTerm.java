@@ -117,6 +117,11 @@ final class SimulatedTerm implements MemberTerm {
         }
 
         @Override
+        public void commitCopy(Map<String, String> entries, Set<String> removals) {
+            commitAlone(entries, removals);
+        }
+
+        @Override
         public void commitAlone(Map<String, String> entries, Set<String> removals) {
             requireUsable("commit");
             Map<String, String> written = new HashMap<>(entries);

@@ -3,6 +3,7 @@ package io.leasehold.spring.test;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.Transactions;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -50,6 +51,11 @@ final class TestTransactions implements Transactions {
     @Override
     public Map<String, String> entries(TermState state) {
         return application.entries(state);
+    }
+
+    @Override
+    public Optional<String> get(TermState state, String key) {
+        return application.get(state, key);
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.leasehold.state.Transactions;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -63,7 +64,7 @@ public final class PartitionState extends TransactionalState {
     static void replace(TransactionalState state, Map<String, String> entries) {
         Set<String> removals = new HashSet<>(state.acknowledged().keySet());
         removals.removeAll(entries.keySet());
-        state.commitAlone(entries, removals);
+        state.commitCopy(entries, removals);
         if (!removals.isEmpty()) {
             LOG.info("{}: a replacement has removed the checkpoints {}", state, CheckpointEdit.describe(removals));
         }
@@ -103,6 +104,11 @@ public final class PartitionState extends TransactionalState {
     }
 
     @Override
+    public Optional<String> acknowledged(String key) {
+        return stored.acknowledged(prefix + key);
+    }
+
+    @Override
     public void checkCommit(Map<String, String> entries, Set<String> removals) {
         requireUsable("commit");
         stored.checkCommit(prefixed(entries, prefix), prefixed(removals));
@@ -111,6 +117,11 @@ public final class PartitionState extends TransactionalState {
     @Override
     public void commitAlone(Map<String, String> entries, Set<String> removals) {
         commitWith(stored::commitAlone, entries, removals);
+    }
+
+    @Override
+    public void commitCopy(Map<String, String> entries, Set<String> removals) {
+        commitWith(stored::commitCopy, entries, removals);
     }
 
     @Override
