@@ -21,12 +21,12 @@ select name, lease_id, holder, epoch, sequence, entries from lease_state where n
 select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ?
 select name, lease_id, holder, epoch, sequence, entries from lease_state where name = ? for update
 select name, sequence, expires_at, state, left(sha2(concat_ws('|', epoch, holder, claim, ttl, released, process, terms), 256), 16) as digest from lease where name in (?,?)
-select release_lock(concat('leasehold-', ?, '-', connection_id()))
 select unix_timestamp(create_time), exists (select 1 from information_schema.statistics where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and non_unique = 0 group by index_name having sum(coalesce(column_name, 'name') = 'name') > 0 and sum(column_name <=> 'epoch') = 0), concat_ws('/', @@server_id, @@hostname, @@port) from information_schema.tables where table_name = ? and table_schema = coalesce(nullif(?, ''), database()) and table_type <> 'VIEW'
 select version()
 set @lease_wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), wait_timeout = 30
 set @lease_wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), wait_timeout = 3600
 set wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), @lease_wait_timeout = null
+set wait_timeout = cast(coalesce(@lease_wait_timeout, @@wait_timeout) as signed), @lease_wait_timeout = null, @lease_untagged = release_lock(concat('leasehold-', ?, '-', connection_id()))
 update lease set epoch = ?, sequence = ?, holder = ?, claim = ?, ttl = ?, expires_at = ?, released = ?, state = ?, process = ?, terms = ? where name = ? and epoch = ? and sequence = ? and holder = ? and claim = ? and ttl = ? and expires_at = ? and released = ? and state = ? and process = ?
 update lease set sequence = sequence where name = '' and name = '-'
 update lease_state set lease_id = ?, holder = ?, epoch = ?, sequence = ?, entries = ? where name = ? and epoch = ? and holder = ? and sequence = ?

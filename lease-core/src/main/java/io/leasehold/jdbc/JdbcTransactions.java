@@ -65,7 +65,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     @Override
     public <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) {
         try {
-            return table.identity.withCheck(transaction, join);
+            return table.identity.withCheck(store.dialect(), transaction, join);
         } catch (SQLException e) {
             LOG.debug("A transaction's connection has failed; the commit will report the error", e);
             return null;
@@ -91,11 +91,11 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     }
 
     @Override
-    public void untag(Connection connection, StateRecord term) {
+    public void restore(Connection connection, StateRecord term) {
         try {
             new TermTag(store.dialect(), name, term).removeFrom(connection);
         } catch (SQLException e) {
-            LOG.debug("Can't remove the tag of a connection, which may be broken", e);
+            LOG.debug("Can't remove the tag and the idle limit of a connection, which may be broken", e);
         }
     }
 
@@ -103,7 +103,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     public boolean fence(Connection transaction, Duration limit, StateRecord term) {
         String select = "select epoch from " + options.stateTable() + " where name = ? and epoch = ? and holder = ?";
         try {
-            Dialect dialect = limited(transaction, limit);
+            Dialect dialect = store.dialect();
             PendingCheck.Parameters parameters = statement -> {
                 statement.setString(1, name);
                 statement.setLong(2, term.epoch());
@@ -111,7 +111,7 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
                 dialect.bindIdleLimit(statement, 4, limit);
             };
             for (String sql : dialect.fences(select)) {
-                if (finds(transaction, sql, parameters)) {
+                if (finds(transaction, limit, sql, parameters)) {
                     return true;
                 }
             }
@@ -130,12 +130,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         return found != null && found.epoch() > term.epoch();
     }
 
-    private static boolean finds(Connection transaction, String query, PendingCheck.Parameters parameters)
+    private boolean finds(Connection transaction, Duration limit, String query, PendingCheck.Parameters parameters)
             throws SQLException {
         PendingCheck check = PendingCheck.take();
         if (check != null) {
-            return check.sendWith(query, parameters);
+            return check.sendWith(query, limit, parameters);
         }
+        store.dialect().setIdleLimit(transaction, limit);
         try (PreparedStatement statement = transaction.prepareStatement(query)) {
             parameters.bind(statement);
             try (ResultSet result = statement.executeQuery()) {
@@ -147,8 +148,8 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     @Override
     public boolean write(Connection transaction, Duration limit, StateRecord expected, StateRecord next) {
         try {
-            Dialect dialect = limited(transaction, limit);
-            return updates(transaction, dialect.updateInTransaction(store.update(true)), statement -> {
+            Dialect dialect = store.dialect();
+            return updates(transaction, limit, dialect.updateInTransaction(store.update(true)), statement -> {
                 store.bindUpdate(statement, expected, next);
                 dialect.bindIdleLimit(statement, 11, limit);
             });
@@ -157,12 +158,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         }
     }
 
-    private static boolean updates(Connection transaction, String update, PendingCheck.Parameters parameters)
+    private boolean updates(Connection transaction, Duration limit, String update, PendingCheck.Parameters parameters)
             throws SQLException {
         PendingCheck check = PendingCheck.take();
         if (check != null) {
-            return check.sendWith(update, parameters);
+            return check.sendWith(update, limit, parameters);
         }
+        store.dialect().setIdleLimit(transaction, limit);
         try (PreparedStatement statement = transaction.prepareStatement(update)) {
             parameters.bind(statement);
             return statement.executeUpdate() == 1;
@@ -172,7 +174,8 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
     @Override
     public @Nullable StateRecord lock(Connection transaction, Duration limit) {
         try {
-            Dialect dialect = limited(transaction, limit);
+            Dialect dialect = store.dialect();
+            dialect.setIdleLimit(transaction, limit);
             try (PreparedStatement statement = transaction.prepareStatement(dialect.lock(store.select()))) {
                 dialect.bindIdleLimit(statement, 2, limit);
                 return store.read(statement).orElse(null);
@@ -180,13 +183,6 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
         } catch (SQLException e) {
             throw failure(transaction, e, false);
         }
-    }
-
-    /** Precedes each statement that takes a lock. {@link #ended} has to follow. */
-    private Dialect limited(Connection transaction, Duration limit) throws SQLException {
-        Dialect dialect = store.dialect();
-        dialect.setIdleLimit(transaction, limit);
-        return dialect;
     }
 
     /** On the application's connection, two kinds of failure have other remedies than on the lease's own. */
@@ -245,17 +241,13 @@ final class JdbcTransactions implements ConditionalStateStore.Database, Combined
                 own.rollback();
             }
             own.setAutoCommit(true);
-            ended(own);
+            clearIdleLimit(own);
         }
     }
 
-    @Override
-    public void ended(Connection connection) {
+    private void clearIdleLimit(Connection own) {
         try {
-            Dialect dialect = store.dialect();
-            if (dialect.matchesDriverOf(connection)) {
-                dialect.clearIdleLimit(connection);
-            }
+            store.dialect().clearIdleLimit(own);
         } catch (SQLException e) {
             LOG.debug("Can't restore the settings of a connection, which may be broken", e);
         }

@@ -5,6 +5,7 @@ import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.state.StateStoreException;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,8 +50,8 @@ final class PendingCheck {
     }
 
     /** Returns whether the statement has found or changed a row. */
-    boolean sendWith(String sql, Parameters parameters) throws SQLException {
-        try (PreparedStatement statement = condition.prepare(sql)) {
+    boolean sendWith(String sql, Duration idleLimit, Parameters parameters) throws SQLException {
+        try (PreparedStatement statement = condition.prepare(sql, idleLimit)) {
             parameters.bind(statement);
             return condition.execute(statement);
         } catch (SQLException e) {

@@ -167,15 +167,15 @@ final class TableIdentity {
     }
 
     /**
-     * See {@link io.leasehold.internal.sql.CombinedCheck}. A failed check is an error in the server's log, so it isn't
+     * See {@link io.leasehold.internal.sql.CombinedCheck}. A failed check is an error in PostgreSQL's log, so it isn't
      * tried again with the same identity. If the identity was only outdated, {@link #leadsElsewhere} reads the new one.
      */
-    <T> @Nullable T withCheck(Connection transaction, Supplier<T> join) throws SQLException {
+    <T> @Nullable T withCheck(Dialect dialect, Connection transaction, Supplier<T> join) throws SQLException {
         Optional<String> expected = own.map(TableLocation::identity);
         if (expected.isEmpty() || expected.equals(missed)) {
             return null;
         }
-        Precondition condition = sessions.dialect().requireIdentity(transaction, qualifiedTable, expected.get());
+        Precondition condition = dialect.requireIdentity(transaction, qualifiedTable, expected.get());
         if (condition == null) {
             return null;
         }

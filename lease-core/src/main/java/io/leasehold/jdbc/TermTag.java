@@ -34,14 +34,15 @@ final class TermTag {
 
     void addTo(Connection transaction) throws SQLException {
         // A routing data source can lead to another product.
-        if (dialect.matchesDriverOf(transaction)) {
+        if (!transaction.isClosed() && dialect.matchesDriverOf(transaction)) {
             dialect.tag(transaction, key);
         }
     }
 
+    /** Also removes the idle limit, which shares the round trip. */
     void removeFrom(Connection connection) throws SQLException {
         if (dialect.matchesDriverOf(connection)) {
-            dialect.untag(connection, key);
+            dialect.reset(connection, key);
         }
     }
 

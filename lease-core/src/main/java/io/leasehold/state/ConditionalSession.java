@@ -256,8 +256,7 @@ final class ConditionalSession implements StateSession, StateQueries, CombinedCh
     public void restore(Connection connection) {
         ConditionalStateStore.Database database = store.database();
         if (database != null) {
-            database.ended(connection);
-            database.untag(connection, opened);
+            database.restore(connection, opened);
         }
     }
 

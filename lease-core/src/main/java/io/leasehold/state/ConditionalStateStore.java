@@ -196,12 +196,12 @@ public abstract class ConditionalStateStore implements StateStore {
         default void tag(Connection transaction, StateRecord term) {}
 
         /**
-         * Removes a term's tag from a connection, if it has one.
+         * Removes a term's tag and the idle timeout from a connection, if it has them. Must not throw.
          *
          * @param connection the connection, which may be broken
          * @param term the term's first write
          */
-        default void untag(Connection connection, StateRecord term) {}
+        void restore(Connection connection, StateRecord term);
 
         /** Called after a transaction has committed a change of the state. Must not throw. */
         default void committed() {}
@@ -245,12 +245,5 @@ public abstract class ConditionalStateStore implements StateStore {
          * @return the result
          */
         <T extends @Nullable Object> T inTransaction(BiFunction<Connection, Duration, T> work);
-
-        /**
-         * Restores a connection's settings after a transaction that has locked the state.
-         *
-         * @param connection the connection, which may be broken
-         */
-        void ended(Connection connection);
     }
 }

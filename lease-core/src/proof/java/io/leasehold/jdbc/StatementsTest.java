@@ -4,6 +4,7 @@ import static io.leasehold.store.LeaseRecords.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.internal.sql.CombinedCheck;
+import io.leasehold.internal.sql.PendingWatch;
 import io.leasehold.state.StateSession;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
@@ -74,8 +75,14 @@ class StatementsTest {
         try (Connection transaction = recording(Connection.class, database.begin())) {
             StateSession.Joined joined =
                     ((CombinedCheck) session).withCheck(transaction, () -> session.join(transaction, LIMIT, null));
-            assertThat(joined != null).isEqualTo(database == TestDatabase.POSTGRESQL);
+            assertThat(joined != null)
+                    .isEqualTo(database == TestDatabase.POSTGRESQL || database == TestDatabase.MARIADB);
             transaction.rollback();
+            session.restore(transaction);
+            assertThat(PendingWatch.during(() -> transaction, () -> session.tag(transaction)) != null)
+                    .isEqualTo(database == TestDatabase.MARIADB);
+            transaction.rollback();
+            session.restore(transaction);
         }
         states.open(2, "b", "lease");
     }
@@ -102,6 +109,8 @@ class StatementsTest {
                                 .toString()
                                 .replaceAll("\\s+", " ")
                                 .replaceAll("E'[\\d.]+/\\w+/\\d+'", "E'identity'")
+                                .replaceAll("'\\p{XDigit}{64}'", "'identity'")
+                                .replaceAll("'leasehold-', \\d+", "'leasehold-', key")
                                 .strip());
                     }
                     try {

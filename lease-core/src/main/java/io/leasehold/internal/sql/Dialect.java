@@ -115,14 +115,10 @@ public abstract class Dialect {
 
     /**
      * An expression for the SHA-256 of the column {@code entries}, in hex digits; null if the database computes none.
+     * With a digest, a write doesn't send the old entries, and a read doesn't fetch unchanged ones.
      */
     public @Nullable String entriesDigest() {
         return null;
-    }
-
-    /** Whether the condition of a write compares the digest of the old entries instead of their text. */
-    public boolean comparesEntriesByDigest() {
-        return false;
     }
 
     /** The size of the largest text that a statement can carry, in bytes. */
@@ -260,8 +256,8 @@ public abstract class Dialect {
     /** Marks a transaction with a named lock that no session waits for. */
     public void tag(Connection transaction, long key) throws SQLException {}
 
-    /** Removes a tag that would outlive its transaction. */
-    public void untag(Connection connection, long key) throws SQLException {}
+    /** Removes a tag and an idle limit that would outlive their transaction. */
+    public void reset(Connection connection, long key) throws SQLException {}
 
     /** Whether the tag and the idle limit stay on the connection after the transaction, until they are removed. */
     public boolean needsReset() {

@@ -1,7 +1,10 @@
 package io.leasehold.internal.sql;
 
+import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** MariaDB, as far as it differs from MySQL. */
 final class MariaDbDialect extends MysqlDialect {
@@ -15,13 +18,17 @@ final class MariaDbDialect extends MysqlDialect {
     /** Precedes each statement that locks the state's row in a transaction. */
     private final String onLatestRow;
 
+    /** Whether several statements can share a round trip as a compound statement. */
+    private final boolean runsCompounds;
+
     MariaDbDialect() {
-        this.onLatestRow = "";
+        this(Long.MAX_VALUE, false, false);
     }
 
-    private MariaDbDialect(long packetBytes, boolean hasSnapshotIsolation) {
+    private MariaDbDialect(long packetBytes, boolean hasSnapshotIsolation, boolean runsCompounds) {
         super(packetBytes);
         this.onLatestRow = hasSnapshotIsolation ? WITHOUT_SNAPSHOT : "";
+        this.runsCompounds = runsCompounds;
     }
 
     @Override
@@ -39,7 +46,42 @@ final class MariaDbDialect extends MysqlDialect {
         return new MariaDbDialect(
                 packetBytes(session),
                 !session.value("show variables like 'innodb_snapshot_isolation'")
-                        .isEmpty());
+                        .isEmpty(),
+                runsCompounds(session));
+    }
+
+    /** A proxy can refuse them, and so can a server that is asked to prepare them. */
+    private static boolean runsCompounds(SqlSession session) throws SQLException {
+        try (PreparedStatement statement = session.prepare("if ? = 1 then select 1; select 2; end if")) {
+            statement.setInt(1, 1);
+            return statement.execute();
+        } catch (SQLException e) {
+            if (SqlFailure.isOperational(e)) {
+                throw e;
+            }
+            LOG.debug("Compound statements fail, so a fenced transaction needs more round trips", e);
+            return false;
+        }
+    }
+
+    @Override
+    public void tag(Connection transaction, long key) throws SQLException {
+        PendingWatch pending = runsCompounds && isMariaDb(transaction) ? PendingWatch.take(transaction) : null;
+        if (pending == null) {
+            super.tag(transaction, key);
+        } else {
+            String steps = String.join("; ", "do " + takeTag(Long.toString(key)), SAVEPOINT, COUNTERS);
+            pending.begunAs(watch(transaction, "if true then " + steps + "; end if"));
+        }
+    }
+
+    /** A routing data source can lead to MySQL, which has no compound statements. */
+    @Override
+    public @Nullable Precondition requireIdentity(Connection transaction, String table, String identity)
+            throws SQLException {
+        return runsCompounds && isMariaDb(transaction)
+                ? new MariaDbPrecondition(this, transaction, table, identity)
+                : null;
     }
 
     @Override

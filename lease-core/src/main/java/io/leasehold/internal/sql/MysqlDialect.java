@@ -23,10 +23,12 @@ class MysqlDialect extends Dialect {
     private static final int UNKNOWN_THREAD = 1094;
     private static final int NO_SUCH_SAVEPOINT = 1305;
 
+    static final String SAVEPOINT = "savepoint leasehold";
+
     private static final String ROLLBACKS = "Handler_rollback";
 
     /** Also selects the counters of the usual statements that commit. A pattern would be slower than this list. */
-    private static final String COUNTERS = """
+    static final String COUNTERS = """
             show session status where variable_name in ('%s', 'Com_truncate', 'Com_create_table', 'Com_alter_table',
             'Com_rename_table', 'Com_drop_table', 'Com_create_index', 'Com_drop_index', 'Com_create_view', 'Com_drop_view',
             'Com_analyze', 'Com_optimize', 'Com_lock_tables', 'Com_begin', 'Com_commit')""".formatted(ROLLBACKS);
@@ -150,13 +152,11 @@ class MysqlDialect extends Dialect {
 
     @Override
     public String entriesDigest() {
-        return "sha2(convert(entries using utf8mb4), 256)";
+        return sha256Of("entries");
     }
 
-    /** With a digest, the old entries don't count against {@code max_allowed_packet}. */
-    @Override
-    public boolean comparesEntriesByDigest() {
-        return true;
+    static String sha256Of(String text) {
+        return "sha2(convert(" + text + " using utf8mb4), 256)";
     }
 
     /** Escaping can double the size of a text. */
@@ -182,22 +182,28 @@ class MysqlDialect extends Dialect {
 
     @Override
     public void setIdleLimit(Connection transaction, Duration limit) throws SQLException {
+        execute(transaction, idleLimit(limit));
+    }
+
+    String idleLimit(Duration limit) {
         long seconds = Math.max(1, limit.toSeconds());
-        setIdleTimeouts(
-                transaction,
+        return setIdleTimeouts(
                 name -> backupVariable(name) + " = " + originalValue(name) + ", " + name + " = " + seconds);
     }
 
     @Override
     public void clearIdleLimit(Connection connection) throws SQLException {
-        setIdleTimeouts(
-                connection, name -> name + " = " + originalValue(name) + ", " + backupVariable(name) + " = null");
+        if (!connection.isClosed()) {
+            execute(connection, noIdleLimit());
+        }
     }
 
-    private void setIdleTimeouts(Connection connection, UnaryOperator<String> change) throws SQLException {
-        if (!connection.isClosed()) {
-            execute(connection, "set " + idleTimeouts().stream().map(change).collect(Collectors.joining(", ")));
-        }
+    private String noIdleLimit() {
+        return setIdleTimeouts(name -> name + " = " + originalValue(name) + ", " + backupVariable(name) + " = null");
+    }
+
+    private String setIdleTimeouts(UnaryOperator<String> change) {
+        return "set " + idleTimeouts().stream().map(change).collect(Collectors.joining(", "));
     }
 
     /** SQL for the variable's original value. The cast is needed because an unset user variable is a string. */
@@ -211,10 +217,8 @@ class MysqlDialect extends Dialect {
 
     @Override
     public String tableIdentity() {
-        return """
-                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir,
-                if(@@lower_case_table_names, lower(table_schema), table_schema))
-                from information_schema.columns
+        return "select " + identityIn("table_schema") + """
+                 from information_schema.columns
                 where table_name = ? and table_schema = coalesce(nullif(?, ''), database())
                 and column_name = 'entries' and privileges like '%select%update%'
                 """;
@@ -222,11 +226,18 @@ class MysqlDialect extends Dialect {
 
     @Override
     public String presumedIdentity() {
-        return """
-                select concat_ws('/', @@server_id, @@hostname, @@port, @@datadir,
-                if(@@lower_case_table_names, lower(in_schema), in_schema))
-                from (select ? as of_table, coalesce(nullif(?, ''), database()) as in_schema) as given
-                """;
+        return "select " + identityIn("in_schema")
+                + " from (select ? as of_table, coalesce(nullif(?, ''), database()) as in_schema) as given";
+    }
+
+    static String identityIn(String schema) {
+        return "concat_ws('/', @@server_id, @@hostname, @@port, @@datadir, if(@@lower_case_table_names, lower(" + schema
+                + "), " + schema + "))";
+    }
+
+    /** Sends no statement. */
+    static boolean isMariaDb(Connection connection) throws SQLException {
+        return connection.getMetaData().getDatabaseProductVersion().contains("MariaDB");
     }
 
     /**
@@ -235,7 +246,7 @@ class MysqlDialect extends Dialect {
      */
     @Override
     public Optional<String> identify(Connection transaction, String table, @Nullable String known) throws SQLException {
-        if (transaction.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
+        if (isMariaDb(transaction)) {
             return super.identify(transaction, table, known);
         }
         String presumed = readIdentity(transaction, presumedIdentity(), table).orElseThrow();
@@ -268,13 +279,20 @@ class MysqlDialect extends Dialect {
 
     @Override
     public void tag(Connection transaction, long key) throws SQLException {
-        execute(transaction, "select get_lock(" + lockName("connection_id()") + ", 0)", key);
+        execute(transaction, "select " + takeTag("?"), key);
+    }
+
+    static String takeTag(String key) {
+        return "get_lock(" + lockName(key, "connection_id()") + ", 0)";
     }
 
     @Override
-    public void untag(Connection connection, long key) throws SQLException {
+    public void reset(Connection connection, long key) throws SQLException {
         if (!connection.isClosed()) {
-            execute(connection, "select release_lock(" + lockName("connection_id()") + ")", key);
+            execute(
+                    connection,
+                    noIdleLimit() + ", @lease_untagged = release_lock(" + lockName("?", "connection_id()") + ")",
+                    key);
         }
     }
 
@@ -286,7 +304,7 @@ class MysqlDialect extends Dialect {
     @Override
     public int abortTagged(SqlSession session, long key) throws SQLException {
         String sql = "select id from information_schema.processlist where id <> connection_id() and is_used_lock("
-                + lockName("id") + ") = id";
+                + lockName("?", "id") + ") = id";
         List<Long> ids = numbers(session, sql, key);
         for (long id : ids) {
             try {
@@ -301,8 +319,8 @@ class MysqlDialect extends Dialect {
     }
 
     /** Named locks are exclusive, so each connection needs its own. */
-    private static String lockName(String connectionId) {
-        return "concat('leasehold-', ?, '-', " + connectionId + ")";
+    private static String lockName(String key, String connectionId) {
+        return "concat('leasehold-', " + key + ", '-', " + connectionId + ")";
     }
 
     /**
@@ -311,10 +329,16 @@ class MysqlDialect extends Dialect {
      */
     @Override
     public RollbackWatch watchForRollback(Connection transaction) throws SQLException {
-        Counters before = counters(transaction);
-        execute(transaction, "savepoint leasehold");
+        RollbackWatch watch = watch(transaction, COUNTERS);
+        execute(transaction, SAVEPOINT);
+        return watch;
+    }
+
+    /** @param sql a statement whose first result is that of {@link #COUNTERS} */
+    static RollbackWatch watch(Connection transaction, String sql) throws SQLException {
+        Counters before = counters(transaction, sql);
         return () -> {
-            Counters after = releaseSavepoint(transaction) ? before : counters(transaction);
+            Counters after = releaseSavepoint(transaction) ? before : counters(transaction, COUNTERS);
             if (after.rollbacks == before.rollbacks) {
                 return Rollback.NONE;
             }
@@ -338,7 +362,7 @@ class MysqlDialect extends Dialect {
 
     private static boolean releaseSavepoint(Connection transaction) throws SQLException {
         try {
-            execute(transaction, "release savepoint leasehold");
+            execute(transaction, "release " + SAVEPOINT);
             return true;
         } catch (SQLException e) {
             if (e.getErrorCode() == NO_SUCH_SAVEPOINT) {
@@ -348,11 +372,11 @@ class MysqlDialect extends Dialect {
         }
     }
 
-    private static Counters counters(Connection connection) throws SQLException {
+    private static Counters counters(Connection connection, String sql) throws SQLException {
         long rollbacks = 0;
         long commits = 0;
         try (Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(COUNTERS)) {
+                ResultSet result = firstResult(statement, statement.execute(sql))) {
             while (result.next()) {
                 if (ROLLBACKS.equalsIgnoreCase(result.getString(1))) {
                     rollbacks = result.getLong(2);
@@ -362,5 +386,13 @@ class MysqlDialect extends Dialect {
             }
         }
         return new Counters(rollbacks, commits);
+    }
+
+    /** MySQL's driver refuses a compound statement in {@code executeQuery}. */
+    static ResultSet firstResult(Statement executed, boolean isQuery) throws SQLException {
+        if (!isQuery) {
+            throw new SQLException("The statement has returned no result");
+        }
+        return executed.getResultSet();
     }
 }

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -28,8 +29,9 @@ final class PostgresPrecondition implements Precondition {
         this.preceding = List.of(SAVEPOINT, condition, "release " + SAVEPOINT);
     }
 
+    /** The statement itself sets the idle limit. */
     @Override
-    public PreparedStatement prepare(String sql) throws SQLException {
+    public PreparedStatement prepare(String sql, Duration idleLimit) throws SQLException {
         return transaction.prepareStatement(String.join("; ", preceding) + "; " + sql);
     }
 
