@@ -1,10 +1,13 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.spring.internal.transaction.ExpectedFence;
 import io.leasehold.state.Transactions;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.jta.JtaTransactionObject;
@@ -18,7 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * One Spring transaction of this thread, and the states that have joined it. It passes the transaction's callbacks on to them.
  * {@link TransactionStack} has the transactions around it.
  */
-final class CurrentTransaction implements TransactionSynchronization, Ordered {
+final class CurrentTransaction implements TransactionSynchronization, ExpectedFence, Ordered {
 
     private enum Phase {
         OPEN,
@@ -107,10 +110,10 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
             commits.put(state, commit);
             // Otherwise the thread's connections may be those of an inner transaction.
             if (!suspended) {
-                commit.begin();
-                // Follows the tag, which opens a lazy connection.
-                if (earlyRollback != null) {
-                    earlyRollback.watch(fencing);
+                if (earlyRollback == null) {
+                    commit.begin();
+                } else {
+                    earlyRollback.watch(commit::begin, fencing);
                 }
             }
         }
@@ -122,6 +125,19 @@ final class CurrentTransaction implements TransactionSynchronization, Ordered {
         Map<String, String> before = enclosing == null ? state.acknowledged() : enclosing.entries(state);
         JoinedCommit commit = commits.get(state);
         return commit == null ? before : commit.changes().appliedTo(before);
+    }
+
+    /** One of the {@link #entries}, without a copy of the others. */
+    Optional<String> get(Transactions.TermState state, String key) {
+        Optional<String> before = enclosing == null ? state.acknowledged(key) : enclosing.get(state, key);
+        JoinedCommit commit = commits.get(state);
+        return commit == null ? before : commit.changes().appliedTo(key, before);
+    }
+
+    @Override
+    public @Nullable BooleanSupplier expectFence(Transactions.TermState state) {
+        JoinedCommit commit = commits.get(state);
+        return commit == null ? null : commit.expectFence();
     }
 
     /**

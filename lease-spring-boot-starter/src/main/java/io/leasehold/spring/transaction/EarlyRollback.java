@@ -2,6 +2,7 @@ package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.sql.Dialect;
 import io.leasehold.internal.sql.Dialects;
+import io.leasehold.internal.sql.PendingWatch;
 import io.leasehold.spring.internal.transaction.DiscardedRows;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
@@ -109,18 +110,26 @@ final class EarlyRollback {
         }
     }
 
-    /** Starts to watch for a deadlock's rollback, unless that has been tried. Doesn't throw. */
-    void watch(Fencing fencing) {
+    /**
+     * Starts to watch for a deadlock's rollback, unless that has been tried. Doesn't throw.
+     *
+     * @param tagging runs first, because it opens a lazy connection. The watch may begin in the round trip of its tag
+     */
+    void watch(Runnable tagging, Fencing fencing) {
+        if (!mayWatch) {
+            tagging.run();
+            return;
+        }
         try {
+            watch = PendingWatch.during(this::connection, tagging);
+            mayWatch = watch == null;
             Connection connection = mayWatch ? openConnection() : null;
             if (connection != null) {
                 mayWatch = false;
                 watch = Dialects.ofDriver(connection).watchForRollback(connection);
             }
         } catch (SQLException | RuntimeException e) {
-            fencing.warnOnce(
-                    "A transaction can't be watched for a rollback after a caught deadlock: {}",
-                    String.valueOf(e.getMessage()));
+            fencing.warnUnlessOutage("A transaction can't be watched for a rollback after a caught deadlock: {}", e);
         }
     }
 
@@ -158,10 +167,10 @@ final class EarlyRollback {
         }
     }
 
-    /** Null for a lazy connection without a statement, whose database the work may still have to select. */
-    private @Nullable Connection openConnection() {
+    /** Null for a broken connection, and for a lazy one without a statement, whose database the work may still have to select. */
+    private @Nullable Connection openConnection() throws SQLException {
         Connection connection = connection();
-        return connection.toString().contains("Lazy Connection proxy") ? null : connection;
+        return connection.toString().contains("Lazy Connection proxy") || connection.isClosed() ? null : connection;
     }
 
     private Connection connection() {

@@ -1,9 +1,12 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.internal.Causes;
+import io.leasehold.internal.sql.SqlFailure;
 import io.leasehold.spring.internal.transaction.CallerTransactions;
 import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +24,9 @@ import org.springframework.util.function.SingletonSupplier;
 /** Decides whether a transaction can be fenced, and reports those that can't. Thread-safe. */
 final class Fencing implements FencingStatus, CallerTransactions {
     private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
+
+    static final String MISSING_TAG =
+            "If this instance freezes, the next leader can't abort its open transaction, and may have to wait for its locks: {}";
 
     /** Lazy, because an application without a state in a database may not have spring-jdbc. */
     private final Supplier<ConnectionLookup> lookup;
@@ -87,16 +93,20 @@ final class Fencing implements FencingStatus, CallerTransactions {
             return MongoSessions.sessionOf(transaction) != null;
         }
         if (tagging && ConnectionLookup.isRoutedLazily(transaction)) {
-            warnOfMissingTag("its DataSource selects the database only with the first statement");
+            warnOnce(MISSING_TAG, "its DataSource selects the database only with the first statement");
             return false;
         }
         return tagging;
     }
 
-    void warnOfMissingTag(String cause) {
-        warnOnce(
-                "If this instance freezes, the next leader can't abort its open transaction, and may have to wait for its locks: {}",
-                cause);
+    /** An outage says nothing about the set-up, and would hide a later warning that does. */
+    void warnUnlessOutage(String format, Exception failure) {
+        if (Causes.of(failure).stream()
+                .anyMatch(cause -> cause instanceof SQLException sql && SqlFailure.isOperational(sql))) {
+            LOG.debug("A transaction's connection has failed while it began", failure);
+        } else {
+            warnOnce(format, String.valueOf(failure.getMessage()));
+        }
     }
 
     void warnOnce(String format, String cause) {

@@ -5,6 +5,7 @@ import io.leasehold.state.Transactions;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,7 @@ final class JoinedCommit {
     private Transactions.@Nullable Enlistment enlistment;
     private boolean lookedUp;
     private boolean confirmed;
+    private boolean ledElsewhere;
 
     /** Set once the transaction has locked the state. */
     private Transactions.@Nullable Ending locked;
@@ -51,7 +53,12 @@ final class JoinedCommit {
                 found.tag();
             }
         } catch (RuntimeException e) {
-            fencing.warnOfMissingTag(String.valueOf(e.getMessage()));
+            if (state.database() == null) {
+                // MongoDB's tag is a write like those that have opened the term, so its failure is an outage.
+                LOG.debug("{}: a transaction can't be tagged", state, e);
+            } else {
+                fencing.warnUnlessOutage(Fencing.MISSING_TAG, e);
+            }
         }
     }
 
@@ -197,6 +204,11 @@ final class JoinedCommit {
         }
     }
 
+    @Nullable
+    BooleanSupplier expectFence() {
+        return enlistment() instanceof JdbcEnlistment ? () -> !ledElsewhere : null;
+    }
+
     private NotFenced reason() {
         return enlistment == null
                 ? Fencing.reason(transaction.transaction(), state.database())
@@ -207,6 +219,7 @@ final class JoinedCommit {
     private Transactions.@Nullable Enlistment confirmedEnlistment() {
         Transactions.Enlistment found = enlistment();
         confirmed = confirmed || !(found instanceof JdbcEnlistment jdbc && jdbc.leadsElsewhere());
+        ledElsewhere = !confirmed;
         return confirmed ? found : null;
     }
 

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The changes of a state that one transaction has made and not yet written. Used by the transaction's thread. */
@@ -46,7 +47,17 @@ final class PendingChanges {
                 || entries.keySet().stream().anyMatch(key -> !key.startsWith(ReservedEntries.PREFIX));
     }
 
+    Optional<String> appliedTo(String key, Optional<String> committed) {
+        return removals.contains(key)
+                ? Optional.empty()
+                : Optional.ofNullable(entries.get(key)).or(() -> committed);
+    }
+
+    /** Returns a copy, so that the caller can commit while it iterates. */
     Map<String, String> appliedTo(Map<String, String> committed) {
+        if (isEmpty()) {
+            return committed;
+        }
         Map<String, String> all = new HashMap<>(committed);
         removals.forEach(all::remove);
         all.putAll(entries);

@@ -4,6 +4,7 @@ import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -72,5 +73,11 @@ final class SpringTransactions implements Transactions {
     public Map<String, String> entries(TermState state) {
         CurrentTransaction transaction = TransactionStack.forReading();
         return transaction == null ? state.acknowledged() : transaction.entries(state);
+    }
+
+    @Override
+    public Optional<String> get(TermState state, String key) {
+        CurrentTransaction transaction = TransactionStack.forReading();
+        return transaction == null ? state.acknowledged(key) : transaction.get(state, key);
     }
 }

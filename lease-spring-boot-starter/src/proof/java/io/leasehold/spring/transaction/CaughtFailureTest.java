@@ -34,7 +34,6 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -129,7 +128,7 @@ class CaughtFailureTest {
         }
     }
 
-    private static void catchDeadlock(OrderApplication leader, String url) {
+    static void catchDeadlock(OrderApplication leader, String url) {
         assertThatThrownBy(() -> loseDeadlock(leader, url)).isInstanceOf(PessimisticLockingFailureException.class);
     }
 
@@ -373,28 +372,5 @@ class CaughtFailureTest {
 
             assertThat(leader.orders()).containsExactly(1);
         });
-    }
-
-    @Test
-    void theFenceAndItsCheckTakeNineStatementsOnMariaDb() throws SQLException {
-        String url = Database.MARIADB.create();
-        // One connection has all statements of the application, and none of the lease.
-        ApplicationContextRunner application =
-                runner(() -> new SingleConnectionDataSource(url, true), url).withBean(Service.class);
-        lead(application, leader -> {
-            leader.store(1, () -> {});
-            long plain = statements(leader, () -> service(leader).store(() -> leader.insert(2)));
-
-            assertThat(statements(leader, () -> leader.store(3, () -> {})) - plain)
-                    .isEqualTo(9);
-        });
-    }
-
-    private static long statements(OrderApplication leader, Runnable work) {
-        String query = "show session status like 'Questions'";
-        long before =
-                leader.jdbc().query(query, (row, number) -> row.getLong(2)).get(0);
-        work.run();
-        return leader.jdbc().query(query, (row, number) -> row.getLong(2)).get(0) - before;
     }
 }

@@ -11,13 +11,15 @@ import java.net.Socket;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.NullMarked;
 
-/** Counts how often a thread waits for an answer of PostgreSQL. Public, because the driver creates it. */
+/** Counts how often a thread waits for an answer of its database, and the bytes that all threads send. Public, because the driver creates it. */
 @NullMarked
 public final class RoundTrips extends SocketFactory {
     private static final ThreadLocal<AtomicInteger> COUNT = ThreadLocal.withInitial(AtomicInteger::new);
+    private static final AtomicLong SENT = new AtomicLong();
 
     /** A pool whose set-up and validation of connections don't count. */
     static HikariDataSource pool(String url) {
@@ -38,6 +40,12 @@ public final class RoundTrips extends SocketFactory {
         COUNT.get().set(0);
         work.run();
         return COUNT.get().get();
+    }
+
+    static long bytesSent(Runnable work) {
+        long before = SENT.get();
+        work.run();
+        return SENT.get() - before;
     }
 
     @Override
@@ -88,6 +96,7 @@ public final class RoundTrips extends SocketFactory {
                 @Override
                 public void write(byte[] bytes, int offset, int length) throws IOException {
                     asked = true;
+                    SENT.addAndGet(length);
                     out.write(bytes, offset, length);
                 }
             };

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.internal.job.JobCluster;
+import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.state.StateFenceException;
 import java.sql.SQLException;
 import java.util.List;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -34,7 +37,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class RoundTripsTest {
     private static final String WARNING = "is not fenced, so its work can be done twice";
 
-    private static ApplicationContextRunner counted(String url) {
+    static ApplicationContextRunner counted(String url) {
         return runner(url).withBean(DataSource.class, () -> RoundTrips.pool(url));
     }
 
@@ -43,7 +46,7 @@ class RoundTripsTest {
     }
 
     /** The driver prepares a statement on the server from its fifth use on. */
-    private static List<Integer> roundTrips(int first, IntConsumer transaction) {
+    static List<Integer> roundTrips(int first, IntConsumer transaction) {
         return IntStream.range(first, first + 10)
                 .mapToObj(number -> RoundTrips.of(() -> transaction.accept(number)))
                 .toList();
@@ -85,6 +88,35 @@ class RoundTripsTest {
                     .containsOnly(4);
             assertThat(leader.orders()).hasSize(30);
             assertThat(leader.storedState()).isEqualTo(Map.of("last", "19"));
+        });
+    }
+
+    @Test
+    void aRunWithCatchUpTakesNoFurtherRoundTrip() throws Exception {
+        String url = Database.POSTGRESQL.create();
+        new JdbcTemplate(new DriverManagerDataSource(url)).execute("create table runs (time varchar(40))");
+        try (JobCluster cluster = new JobCluster()) {
+            AnnotationConfigApplicationContext context = cluster.prepare(JobRetriesOnServersTest.Nightly.class);
+            ManualScheduler scheduler = new ManualScheduler(JobCluster.at("01 01:00"));
+            context.registerBean(DataSource.class, () -> RoundTrips.pool(url));
+            context.registerBean("taskScheduler", ManualScheduler.class, () -> scheduler);
+            context.refresh();
+            JobCluster.Instance leader = new JobCluster.Instance(context, scheduler).awaitLeading();
+
+            assertThat(roundTrips(10, day -> leader.runUntil(day + " 03:00")).subList(1, 10))
+                    .containsOnly(4);
+            assertThat(leader.job().failures()).isZero();
+        }
+    }
+
+    @Test
+    void aCommitSendsTheStateOnlyOnce() throws Exception {
+        withOptions("", leader -> {
+            leader.state().commit("large", "x".repeat(1_000_000));
+
+            assertThat(RoundTrips.bytesSent(() -> leader.store(1, () -> {}))).isBetween(1_000_000L, 1_100_000L);
+            assertThat(RoundTrips.bytesSent(() -> leader.state().commit("last", "2")))
+                    .isBetween(1_000_000L, 1_100_000L);
         });
     }
 

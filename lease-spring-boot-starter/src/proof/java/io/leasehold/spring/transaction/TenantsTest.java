@@ -103,7 +103,9 @@ class TenantsTest {
         "H2, H2, false",
         "POSTGRESQL, POSTGRESQL, false",
         "POSTGRESQL, POSTGRESQL, true",
+        "MARIADB, MARIADB, false",
         "MARIADB, MARIADB, true",
+        "MARIADB, MYSQL, false",
         "MYSQL, MYSQL, false",
         "POSTGRESQL, MARIADB, false",
         "MARIADB, POSTGRESQL, false"

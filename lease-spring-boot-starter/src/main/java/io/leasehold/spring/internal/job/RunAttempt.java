@@ -112,7 +112,7 @@ public final class RunAttempt {
         }
         joined = recorder.joinTransaction(term, outcome(thrown));
         if (storeFailures != null) {
-            storeFailures.watchTransaction();
+            storeFailures.watchTransaction(thrown == null);
         }
     }
 

@@ -5,6 +5,7 @@ import io.leasehold.Lease;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.transaction.TransactionFailure;
 import io.leasehold.spring.internal.transaction.DiscardedRows;
+import io.leasehold.spring.internal.transaction.ExpectedFence;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
@@ -12,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessResourceFailureException;
@@ -31,7 +33,7 @@ final class StoreFailures {
     private final Lease term;
     private boolean beforeMethod;
     private boolean inTransaction;
-    private boolean fenced;
+    private BooleanSupplier isFenced = () -> false;
     private boolean committing;
     private boolean outcomeLost;
     private boolean rolledBack;
@@ -46,18 +48,27 @@ final class StoreFailures {
         beforeMethod = false;
     }
 
-    /** To be called in the job's transaction, after the method. A routing data source has chosen its database by then. */
-    void watchTransaction() {
+    /**
+     * To be called in the job's transaction, after the method. A routing data source has chosen its database by then.
+     *
+     * @param hasReturned whether the method has returned, so that the commit is going to check the connection
+     */
+    void watchTransaction(boolean hasReturned) {
         inTransaction = true;
         try {
-            term.state().fence();
-            fenced = true;
+            BooleanSupplier expected = hasReturned && term.state() instanceof Transactions.TermState state
+                    ? ExpectedFence.of(state)
+                    : null;
+            if (expected == null) {
+                term.state().fence();
+            }
+            isFenced = expected == null ? () -> true : expected;
             new Completion().register();
         } catch (StateStoreException noConnection) {
             // A JTA transaction begins without a connection, so an outage shows only within the method.
             new Completion().register();
         } catch (IllegalStateException notFenced) {
-            fenced = false;
+            isFenced = () -> false;
         }
     }
 
@@ -66,6 +77,7 @@ final class StoreFailures {
         if (has(failure, DiscardedRows.class::isInstance)) {
             return true;
         }
+        boolean fenced = isFenced.getAsBoolean();
         if (inTransaction && !fenced && !rolledBack) {
             // The record of a transaction on another database doesn't show whether that has committed.
             return false;
