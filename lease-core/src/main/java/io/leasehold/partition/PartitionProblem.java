@@ -31,6 +31,11 @@ public record PartitionProblem(int partition, Kind kind, String description) {
         /** The newest assignment is missing. The work waits for a ttl, because another instance may still be doing it. */
         ASSIGNMENT_LOST,
         /** The application has called {@link Partition#giveUp}. The partition goes to another instance if one accepts it. */
-        WORK_FAILS
+        WORK_FAILS,
+        /**
+         * An action of {@link Partitions#forEach} has thrown three times in a row. The partition stays. The problem ends when
+         * an action of that name succeeds on the partition, or hasn't run for 120 ttls.
+         */
+        ACTION_FAILS
     }
 }

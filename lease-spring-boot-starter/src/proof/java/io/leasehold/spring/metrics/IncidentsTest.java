@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.metrics.Site.Export;
 import io.leasehold.spring.metrics.Site.Feed;
@@ -256,6 +257,23 @@ class IncidentsTest extends RecordedTest {
         site.partitionFails = true;
         start(2, site.withPartitions().andThen(Target::skipElectionWait));
         recorder.run(LIMIT);
+
+        expectPanel("Problems of partitions", "> 0");
+        verify();
+    }
+
+    @Test
+    @Fires("LeasePartitionHasProblem")
+    void eachActionOnThePartitionsFails() throws Exception {
+        Target target = start(1, site.withPartitions().andThen(Target::skipElectionWait))
+                .get(0);
+        incident();
+        for (int minute = 0; minute < 6; minute++) {
+            target.context.getBean(Partitions.class).forEach("read", Runnable::run, partition -> {
+                throw new IllegalStateException("The table is missing");
+            });
+            recorder.run(minutes(1));
+        }
 
         expectPanel("Problems of partitions", "> 0");
         verify();

@@ -56,6 +56,26 @@ class PartitionsHealthTest {
         }
     }
 
+    @Test
+    void actionsThatKeepFailingAreUnknownButPassTheProbes() throws Exception {
+        try (PartitionedApplication application = start("spring.main.web-application-type=servlet")) {
+            application.awaitHeld(2);
+            for (int run = 0; run < 3; run++) {
+                assertThat(application.health().getStatus()).isEqualTo(Status.UP);
+                application.partitions().forEach("read", Runnable::run, partition -> fail());
+            }
+
+            awaitHealth(application, Status.UNKNOWN, "held=2", "action_fails={count=2", "IllegalStateException");
+            assertThat(application.health().toString()).doesNotContain("The feed is closed");
+            for (String path : List.of("/health", "/health/readiness", "/health/liveness")) {
+                assertThat(application.get(path).body()).contains("\"status\":\"UP\"");
+            }
+
+            application.partitions().forEach("read", partition -> {});
+            assertThat(application.health().getStatus()).isEqualTo(Status.UP);
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
         "begin_fails, 1, UNKNOWN, isn't running",

@@ -73,6 +73,25 @@ class PartitionMetricsTest {
     }
 
     @Test
+    void anActionThatKeepsFailingHasASeries() {
+        partitions.start();
+        await().until(() -> partitions.held().size() == COUNT);
+        for (int run = 0; run < 3; run++) {
+            partitions.forEach("read", Runnable::run, partition -> {
+                if (partition.number() == 7) {
+                    throw new IllegalStateException("The feed is closed");
+                }
+            });
+        }
+
+        metrics.bindTo(registry);
+
+        assertThat(rows()).containsExactly("7 action_fails 1.0");
+        assertThat(gauge("lease.partitions.problems")).isOne();
+        assertThat(gauge("lease.partitions.held")).isEqualTo(COUNT);
+    }
+
+    @Test
     void theSeriesAreBoundedIncludeEachKindAndEndWithTheClose() {
         work.onBegin = partition -> {
             if (partition.number() == COUNT - 1) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * may be the instance. After the longest back-off, it accepts one as a trial. A start that succeeds ends the limit.
  */
 public final class StartFailures {
-    private static final int ATTEMPTS = 3;
+    static final int ATTEMPTS = 3;
     private static final int LONGEST_BACK_OFF_INTERVALS = 12;
     private static final int REMEMBERED_BACK_OFFS = 3;
     private static final String HANDED_ON = ", so the partition goes to another instance if one accepts it.";

@@ -1,0 +1,112 @@
+package io.leasehold.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.ManualClock;
+import io.leasehold.internal.Workers;
+import io.leasehold.internal.election.Scheduler;
+import io.leasehold.internal.partition.PartitionWiring;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** When an action of {@code forEach} that throws is a problem. */
+class FailingActionsTest {
+    private static final Consumer<Partition> FAILS_FOR_3 = partition -> {
+        if (partition.number() == 3) {
+            throw new IllegalStateException("secret");
+        }
+    };
+
+    private final ManualClock clock = new ManualClock();
+    private final MemoryCluster cluster = new MemoryCluster();
+    private final Partitions partitions = cluster.start(
+            new Partitions.Handler() {},
+            each -> PartitionWiring.of(each)
+                    .runOn(new Scheduler(clock, Workers.daemons("manual-timer"), Workers.SHARED)));
+
+    @BeforeEach
+    void awaitAll() {
+        MemoryCluster.awaitHeld(partitions, MemoryCluster.COUNT);
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void fail(String name, int times) {
+        for (int run = 0; run < times; run++) {
+            assertThatThrownBy(() -> partitions.forEach(name, FAILS_FOR_3)).hasMessage("secret");
+        }
+    }
+
+    @Test
+    void theThirdFailureInARowIsAProblemOfThatPartitionOnly() {
+        List<Partition> held = partitions.held();
+        fail("read", 2);
+        assertThat(partitions.problems()).isEmpty();
+
+        partitions.forEach("read", Runnable::run, FAILS_FOR_3);
+
+        assertThat(partitions.problems()).singleElement().satisfies(problem -> {
+            assertThat(problem.partition()).isEqualTo(3);
+            assertThat(problem.kind()).isEqualTo(PartitionProblem.Kind.ACTION_FAILS);
+            assertThat(problem.description())
+                    .contains("'read'", "IllegalStateException")
+                    .doesNotContain("secret");
+        });
+        assertThat(partitions.held()).isEqualTo(held);
+    }
+
+    @Test
+    void onlyASuccessOfTheSameNameEndsAStreak() {
+        fail("read", 3);
+        partitions.forEach("send", partition -> {});
+        assertThat(partitions.problems()).hasSize(1);
+
+        partitions.forEach("read", partition -> {});
+        fail("read", 2);
+        fail("send", 2);
+
+        assertThat(partitions.problems()).isEmpty();
+    }
+
+    @Test
+    void anActionThatNoLongerRunsIsNoProblemUntilItFailsAgain() {
+        fail("read", 3);
+        clock.advance(Duration.ofHours(119));
+        assertThat(partitions.problems()).hasSize(1);
+
+        clock.advance(Duration.ofHours(1));
+        assertThat(partitions.problems()).isEmpty();
+
+        fail("read", 1);
+        assertThat(partitions.problems()).hasSize(1);
+    }
+
+    @Test
+    void manyNamesThatFailInTurnAreAProblem() {
+        for (int name = 0; name < 900; name++) {
+            fail("send " + name % 300, 1);
+        }
+
+        assertThat(partitions.problems()).hasSize(1);
+    }
+
+    @Test
+    void namesThatNoLongerRunMakeRoomForOthers() {
+        for (int name = 0; name < 300; name++) {
+            fail("send " + name, 1);
+        }
+        clock.advance(Duration.ofHours(120));
+
+        fail("read", 3);
+
+        assertThat(partitions.problems()).hasSize(1);
+    }
+}
