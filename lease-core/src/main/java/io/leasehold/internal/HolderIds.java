@@ -32,7 +32,8 @@ public final class HolderIds {
         return HexFormat.of().formatHex(random);
     }
 
-    private static String hostName() {
+    /** May wait for DNS. */
+    public static String hostName() {
         try {
             return InetAddress.getLocalHost().getHostName();
         } catch (UnknownHostException e) {

@@ -15,6 +15,7 @@ import io.leasehold.memory.MemoryStores;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class BlockedPollTest {
@@ -50,6 +51,45 @@ class BlockedPollTest {
                 answered.complete(null);
             }
             await().until(() -> partitions.status().failure() == null);
+        }
+    }
+
+    @Test
+    void aFailedRenewalIsReportedWhileThePollStillWaits() {
+        AtomicBoolean frozen = new AtomicBoolean();
+        LeaseSettings renewsOften = LeaseSettings.builder("feeds")
+                .ttl(Duration.ofHours(1))
+                .renewInterval(Duration.ofMillis(100))
+                .build();
+        Function<LeaseSettings, Partitions.Stores> stores = member -> {
+            HookedLeaseStore store = new HookedLeaseStore(MemoryStores.lease());
+            store.beforeRead = () -> {
+                // The instance holds feeds-0, so only its poll reads the others.
+                if (frozen.get() && !member.name().equals("feeds-0")) {
+                    blocked.set(true);
+                    answered.join();
+                }
+            };
+            store.beforeWrite = () -> {
+                if (blocked.get() && !answered.isDone()) {
+                    throw new IllegalStateException("The store has timed out");
+                }
+            };
+            return new Partitions.Stores(store, MemoryStores.state());
+        };
+        try (Partitions partitions = new Partitions(renewsOften, 2, 1, stores, new Partitions.Handler() {})) {
+            PartitionWiring wiring = PartitionWiring.of(partitions);
+            partitions.start();
+            MemoryCluster.awaitHeld(partitions, 2);
+            assertThat(wiring.failure()).isNull();
+            try {
+                frozen.set(true);
+                await().untilAsserted(() -> assertThat(wiring.failure()).contains("The store has timed out"));
+                assertThat(partitions.status().failure()).isNull();
+            } finally {
+                answered.complete(null);
+            }
+            await().until(() -> wiring.failure() == null);
         }
     }
 }

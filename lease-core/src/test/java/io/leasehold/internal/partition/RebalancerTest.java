@@ -209,6 +209,22 @@ class RebalancerTest {
     }
 
     @Test
+    void anOverviewSaysIfTheOthersOnlySeemSilent() {
+        World world = world(12, 2);
+        SimulatedInstance isolated = world.instances.get(0);
+
+        isolated.cannotReadLeases = true;
+        world.rounds(4 * World.INTERVAL);
+        assertThat(isolated.rebalancer.overview().free()).isEqualTo(6);
+        assertThat(isolated.rebalancer.overview().readFailure()).isEqualTo("no answer");
+
+        isolated.cannotReadLeases = false;
+        world.rounds(World.INTERVAL);
+        assertThat(isolated.rebalancer.overview().free()).isZero();
+        assertThat(isolated.rebalancer.overview().readFailure()).isNull();
+    }
+
+    @Test
     void instancesGetPartitionsByTheirWeight() {
         World world = world(60, 1);
 

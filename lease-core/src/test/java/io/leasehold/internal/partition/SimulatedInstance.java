@@ -61,6 +61,8 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     IntPredicate cannotBegin = partition -> false;
     IntPredicate cannotEnd = partition -> false;
     IntPredicate cannotRead = member -> false;
+
+    boolean cannotReadLeases;
     String note = "";
     int attempts;
     int mostHeld;
@@ -289,7 +291,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     @Override
     public void readLeases(List<MemberLease> leases) {
         reads++;
-        if (world.goesWrong()) {
+        if (world.goesWrong() || cannotReadLeases) {
             throw new StateStoreException("no answer");
         }
         leases.forEach(lease -> ((Lease) lease).heartbeat = world.member(lease.number()).lease);
@@ -356,11 +358,6 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
         @Override
         public boolean mayTakeOver() {
             return contendsFor.contains(row.number) && heartbeat.vacant();
-        }
-
-        @Override
-        public @Nullable String electionFailure() {
-            return null;
         }
 
         @Override

@@ -21,14 +21,18 @@ final class EndpointRoutes {
     /** The query of the live page's polls. Their connection is closed, so that a load balancer can choose another instance. */
     static final String RECONNECT = "reconnect";
 
+    /** The page, as seen from its path with a trailing slash. It is relative, because a proxy may add a prefix. */
+    static final String PAGE = "../ui";
+
     private static final EndpointId LEASE = EndpointId.of(LeaseEndpoint.ID);
     private static final EndpointId STATE = EndpointId.of(LeaseStateEndpoint.ID);
 
     /**
      * @param hasBody whether the operation uses the body; otherwise it isn't read
      * @param hasConditions whether the query has conditions, so that a misspelled one must not be ignored
+     * @param redirects whether the answer is a redirect to {@link #PAGE}
      */
-    record Route(RequestRules rules, boolean hasBody, boolean hasConditions) {
+    record Route(RequestRules rules, boolean hasBody, boolean hasConditions, boolean redirects) {
         private static final Set<String> OF_SPRING_SECURITY = Set.of("_csrf", "access_token");
 
         void checkQuery(Set<String> names) throws RefusedRequestException {
@@ -64,7 +68,9 @@ final class EndpointRoutes {
     @Nullable
     Route find(String method, String path) {
         if (leaseIn(path, LEASE) != null) {
-            return new Route(LeaseEndpoint.RULES, isWrite(method, LEASE), false);
+            boolean redirects =
+                    method.equals("GET") && path.equals(mapped.obtain().getPath(LEASE) + "/ui/");
+            return new Route(LeaseEndpoint.RULES, isWrite(method, LEASE), false, redirects);
         }
         String lease = leaseIn(path, STATE);
         LeaseStateEndpoint endpoint = lease == null ? null : state.getIfAvailable();
@@ -72,7 +78,8 @@ final class EndpointRoutes {
             return null;
         }
         boolean write = isWrite(method, STATE);
-        return new Route(endpoint.rulesFor(lease), write, write && path.endsWith("/" + LeaseStateEndpoint.ENTRIES));
+        return new Route(
+                endpoint.rulesFor(lease), write, write && path.endsWith("/" + LeaseStateEndpoint.ENTRIES), false);
     }
 
     /**

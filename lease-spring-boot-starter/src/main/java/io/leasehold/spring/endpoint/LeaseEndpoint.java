@@ -2,6 +2,7 @@ package io.leasehold.spring.endpoint;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
+import io.leasehold.internal.HolderIds;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.endpoint.LeaseView.Leader;
@@ -25,6 +26,7 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.env.Environment;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.Resource;
 import org.springframework.util.MimeType;
@@ -59,34 +61,43 @@ final class LeaseEndpoint {
     private final List<Partitions> partitioned;
     private final @Nullable Streams streams;
     private final LeaseRuntime runtime;
+    private final Environment environment;
+    private final String host = HolderIds.hostName();
 
     LeaseEndpoint(
             List<LeaderLifecycle> lifecycles,
             @Nullable LeaseInstances instances,
             List<Partitions> partitioned,
             @Nullable Streams streams,
-            LeaseRuntime runtime) {
+            LeaseRuntime runtime,
+            Environment environment) {
         this.lifecycles = lifecycles;
         this.instances = instances;
         this.partitioned = partitioned;
         this.streams = streams;
         this.runtime = runtime;
+        this.environment = environment;
     }
 
     /**
      * All leases as this instance sees them.
      *
      * @param now this instance's current time, as a reference for the other timestamps
+     * @param address this instance's host name and the actuator's port, by which the page recognizes a restart; null
+     *     without an embedded web server
      * @param partitioned the partitioned leases, by name
      */
-    record Leases(Instant now, List<LeaseView> leases, Map<String, PartitionsView> partitioned) {}
+    record Leases(
+            Instant now, @Nullable String address, List<LeaseView> leases, Map<String, PartitionsView> partitioned) {}
 
     @ReadOperation
     Leases read() {
         Instant now = runtime.now();
         List<StreamStatus> all = streams == null ? List.of() : streams.status();
+        String port = environment.getProperty("local.management.port");
         return new Leases(
                 now,
+                port == null ? null : host + ":" + port,
                 lifecycles.stream()
                         .map(lifecycle -> LeaseView.of(lifecycle, instances, all, now))
                         .toList(),

@@ -42,7 +42,8 @@ final class LeaseEndpointAutoConfiguration {
                 instances.getIfAvailable(),
                 partitioned.stream().toList(),
                 streams.getIfAvailable(),
-                LeaseRuntime.of(context));
+                LeaseRuntime.of(context),
+                context.getEnvironment());
     }
 
     @Bean

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param refusedCommits commits by this instance that were refused because another leader had taken over
  * @param terms the last terms, newest last
  * @param pauses see {@link LeaderLifecycle#pauses()}
+ * @param pausing the paused work that is still running
  * @param hangingCalls the calls that have neither finished nor committed within their limit
  */
 record LeaseView(
@@ -49,6 +50,7 @@ record LeaseView(
         List<JobView> jobs,
         List<StreamView> streams,
         Map<String, Instant> pauses,
+        List<String> pausing,
         long hangingCalls) {
 
     record Leader(String holder, long epoch, @Nullable Instant since) {}
@@ -109,6 +111,7 @@ record LeaseView(
                         .toList(),
                 StreamView.of(lease.settings().name(), streams),
                 lifecycle.pauses(),
+                managed.operations().pausing(),
                 managed.calls().hanging());
     }
 

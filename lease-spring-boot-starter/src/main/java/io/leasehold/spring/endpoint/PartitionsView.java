@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * streams.
  *
  * @param holder this instance's key in {@code instances}; empty if it takes no partitions
+ * @param known false if this instance doesn't or can't read the member leases. {@code share}, {@code free} and
+ *     {@code instances} may then be wrong
  */
 record PartitionsView(
         String holder,
@@ -22,6 +24,7 @@ record PartitionsView(
         int free,
         long moved,
         Map<String, List<Integer>> instances,
+        boolean known,
         @Nullable String failure,
         @Nullable String stateFailure,
         List<ProblemGroup> problems,
@@ -30,16 +33,21 @@ record PartitionsView(
         List<StreamView> streams) {
 
     static PartitionsView of(Partitions partitions, List<StreamStatus> streams) {
+        PartitionWiring wiring = PartitionWiring.of(partitions);
+        String failure = wiring.failure();
+        boolean known =
+                failure == null && wiring.isStarted() && wiring.overview().view() != null;
         Partitions.Status status = partitions.status();
         return new PartitionsView(
-                PartitionWiring.of(partitions).instanceId(),
+                wiring.instanceId(),
                 status.total(),
                 status.held(),
                 status.share(),
                 status.free(),
                 status.moved(),
                 status.instances(),
-                status.failure(),
+                known,
+                failure,
                 partitions.stateFailure().orElse(null),
                 ProblemGroup.of(partitions.problems()),
                 partitions.unverifiedRenews(),

@@ -39,6 +39,11 @@ final class ReactiveRequestFilter implements WebFilter {
         if (route == null) {
             return chain.filter(exchange);
         }
+        if (route.redirects()) {
+            exchange.getResponse().setStatusCode(HttpStatus.FOUND);
+            exchange.getResponse().getHeaders().set(HttpHeaders.LOCATION, EndpointRoutes.PAGE);
+            return exchange.getResponse().setComplete();
+        }
 
         // HTTP/2 forbids the header Connection. WebFlux hides the protocol, but only HTTP/1 requires a Host.
         if (request.getHeaders().getFirst(HttpHeaders.HOST) != null) {

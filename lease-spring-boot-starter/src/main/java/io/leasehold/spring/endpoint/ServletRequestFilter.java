@@ -45,6 +45,12 @@ final class ServletRequestFilter implements Filter {
             chain.doFilter(request, response);
             return;
         }
+        if (route.redirects()) {
+            // sendRedirect would make the location absolute.
+            ((HttpServletResponse) response).setStatus(HttpServletResponse.SC_FOUND);
+            ((HttpServletResponse) response).setHeader(HttpHeaders.LOCATION, EndpointRoutes.PAGE);
+            return;
+        }
         if (EndpointRoutes.RECONNECT.equals(((HttpServletRequest) request).getQueryString())
                 && request.getProtocol().startsWith("HTTP/1")) {
             ((HttpServletResponse) response).setHeader(HttpHeaders.CONNECTION, "close");

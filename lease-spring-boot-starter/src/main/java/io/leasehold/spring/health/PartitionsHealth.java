@@ -23,7 +23,7 @@ import org.springframework.core.env.Environment;
  * Checks the health of a partitioned lease on this instance, without I/O.
  *
  * <p>The status is DOWN only if an operator has to act. It is UNKNOWN for other problems, for example if a stream fails
- * or this instance can't see the others. A slow action must not take a working application out of its load balancer.
+ * or this instance can't see the others. A slow or failing action must not take a working application out of its load balancer.
  */
 final class PartitionsHealth implements Supplier<HealthReport> {
     private final Partitions partitions;
@@ -51,13 +51,13 @@ final class PartitionsHealth implements Supplier<HealthReport> {
         if (!problems.isEmpty()) {
             report.status(Status.UNKNOWN)
                     .withDetail("problems", details(problems))
-                    .withDetail("reason", "The work on some partitions isn't running on this instance.");
+                    .withDetail("reason", "The work on some partitions fails or isn't running on this instance.");
         }
         String streamFailures = streamFailures();
         if (!streamFailures.isEmpty()) {
             report.status(Status.UNKNOWN).withDetail("reason", streamFailures);
         }
-        String obstacle = obstacle(status);
+        String obstacle = obstacle();
         if (obstacle != null) {
             report.status(Status.UNKNOWN).withDetail("reason", obstacle);
         }
@@ -70,12 +70,12 @@ final class PartitionsHealth implements Supplier<HealthReport> {
     }
 
     /** Why this instance can't take free partitions; null if it can. */
-    private @Nullable String obstacle(Partitions.Status status) {
+    private @Nullable String obstacle() {
         PartitionWiring wiring = PartitionWiring.of(partitions);
         if (!wiring.isStarted()) {
             return "not taking part in the election" + whyNotStarted;
         }
-        return status.failure() != null ? status.failure() : wiring.overview().electionFailure();
+        return wiring.failure();
     }
 
     private static String whyNotStarted(Environment environment) {

@@ -115,6 +115,28 @@ class LeaseEndpointTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"servlet", "reactive"})
+    void aTrailingSlashLeadsToThePage(String type) throws Exception {
+        try (Application leader =
+                leading("spring.main.web-application-type=" + type, "management.endpoints.web.base-path=/manage")) {
+            HttpResponse<String> moved = send(leader, "/manage/lease/ui/", HttpRequest.newBuilder());
+
+            assertThat(moved.statusCode()).isEqualTo(302);
+            assertThat(moved.headers().firstValue("Location")).hasValue("../ui");
+            assertThat(send(leader, "/manage/lease/other/", HttpRequest.newBuilder())
+                            .statusCode())
+                    .isEqualTo(404);
+        }
+    }
+
+    @Test
+    void theJsonNamesTheInstancesOwnAddress() throws Exception {
+        try (Application leader = leading("management.server.port=0")) {
+            assertThat(leader.get("/lease").body()).containsPattern("\"address\":\"[^\"]+:" + leader.port() + "\"");
+        }
+    }
+
     @Test
     void aReactiveApplicationAnswersTheSame() throws Exception {
         String[] reactive = {

@@ -7,11 +7,15 @@ import static org.awaitility.Awaitility.await;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderStream.Reading;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.container.WorkOperations;
 import io.leasehold.spring.support.FakeStream;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.PartitionedApplication;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -103,6 +107,35 @@ class WorkEndpointTest {
         assertThat(job.hasNonNull("lastRun") || job.hasNonNull("outcome") || job.hasNonNull("overdueSeconds"))
                 .as(job.toString())
                 .isFalse();
+    }
+
+    @Test
+    void aPauseIsListedAsPausingUntilItsWorkHasFinished() throws Exception {
+        LeaderLifecycle lifecycle = application.context().getBean(LeaderLifecycle.class);
+        await().until(() -> lifecycle.listeners().stage() == Stage.STARTED);
+        WorkOperations operations = ManagedLease.ACCESSOR.get(lifecycle).operations();
+
+        Reading reading = stream("changes").reading(0);
+        CompletableFuture<Boolean> begun = new CompletableFuture<>();
+        CompletableFuture<Boolean> release = new CompletableFuture<>();
+        CompletableFuture<Void> event = CompletableFuture.runAsync(
+                () -> reading.handle("1", () -> {
+                    begun.complete(true);
+                    assertThat(release.join()).isTrue();
+                }),
+                task -> new Thread(task).start());
+        try {
+            assertThat(begun.join()).isTrue();
+            assertThat(read("/leases/0/pausing")).hasToString("[]");
+            assertThat(operations.pause("*", Duration.ZERO)).isFalse();
+            assertThat(read("/leases/0/pausing")).hasToString("[\"*\",\"changes\"]");
+        } finally {
+            release.complete(true);
+            event.join();
+        }
+
+        await().until(() -> read("/leases/0/pausing").isEmpty());
+        assertThat(read("/leases/0/pauses").has("*")).isTrue();
     }
 
     @Test

@@ -96,7 +96,7 @@ public final class Application implements AutoCloseable {
     @Override
     public void close() throws Exception {
         Collection<LeaderLease> leases =
-                context.getBeansOfType(LeaderLease.class).values();
+                context.isActive() ? context.getBeansOfType(LeaderLease.class).values() : List.of();
         context.close();
         await().until(() -> leases.stream().allMatch(lease -> lease.status().phase() == Phase.CLOSED));
         for (AutoCloseable other : alsoClosed) {

@@ -154,12 +154,6 @@ final class ElectedMemberLease implements MemberLease, LeaseListener {
     }
 
     @Override
-    public @Nullable String electionFailure() {
-        LeaseStatus status = lease.status();
-        return status.reachable() ? null : status.lastFailure();
-    }
-
-    @Override
     public void contend(boolean othersFirst) {
         if (othersFirst != goesLast) {
             goesLast = othersFirst;

@@ -30,10 +30,6 @@ public interface MemberLease {
     @Nullable
     String stateFailure();
 
-    /** Why the election's last poll or claim has failed; null if it has succeeded. */
-    @Nullable
-    String electionFailure();
-
     /**
      * Joins the election, or stays in it.
      *

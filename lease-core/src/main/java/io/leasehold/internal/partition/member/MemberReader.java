@@ -196,6 +196,14 @@ public final class MemberReader {
         return partners.isEmpty() || fastUntilNs - nowNs <= 0 ? delayNs : Math.min(delayNs, FAST_POLL_NS);
     }
 
+    /** Why the last read of a member lease has failed; null if all were read. */
+    public @Nullable String leaseFailure() {
+        return unreadableLeases.values().stream()
+                .findFirst()
+                .map(Failures::describeWithoutSecrets)
+                .orElse(null);
+    }
+
     public boolean isLeaseReadable(int member) {
         return !unreadableLeases.containsKey(member);
     }

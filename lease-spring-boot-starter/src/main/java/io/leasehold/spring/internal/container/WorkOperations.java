@@ -8,6 +8,7 @@ import io.leasehold.spring.internal.work.LeaseJobs;
 import io.leasehold.spring.internal.work.Pauses;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -65,6 +66,15 @@ public final class WorkOperations {
         Set<String> paused = set(name, true);
         Waits.pollWhile(() -> isRunning(paused), timeout);
         return !isRunning(paused);
+    }
+
+    /** The paused work that hasn't finished yet, with {@code *} if any of the work that it has paused is running. */
+    public List<String> pausing() {
+        Set<String> paused = new TreeSet<>(pauses.all().keySet());
+        if (paused.contains(Pauses.ALL)) {
+            paused.addAll(names());
+        }
+        return paused.stream().filter(name -> isRunning(Set.of(name))).toList();
     }
 
     public boolean resume(String name) {
