@@ -16,6 +16,18 @@ const forgetMs = 60_000;
 const keptLeases = new Map();
 const keptPartitions = new Map();
 
+/** Behind a load balancer, one instance that is down fails only some of the polls. */
+const pollsBeforeError = 3;
+
+/** By lease and address of an instance: the holder id that last answered there. */
+const lastHolders = new Map();
+
+/** The holder ids at whose address another process answers now. */
+const replaced = new Set();
+
+/** The addresses that several running instances report, as containers with one host name do. */
+const sharedAddresses = new Set();
+
 /** Creates an element with the given children. Strings become text nodes, and are never parsed as HTML. */
 function el(tag, className, ...content) {
   const element = document.createElement(tag);
@@ -65,14 +77,17 @@ function clock(instant) {
 }
 
 const age = answer => Date.now() - answer.receivedAt;
+const isStale = answer => age(answer) > staleMs;
 const source = answer => answer.holder ? short(answer.holder) : 'An instance';
 
 /** An instance keeps the role after its term has expired, until its work has stopped. */
 const isLeader = ({instance}) => instance.role === 'leader' && Boolean(instance.leadsUntil);
 
+/** While the work of an expired term hangs, its instance still names itself. */
+const hasLostTerm = ({leader, instance}) => leader?.holder === instance.holder && !isLeader({instance});
+
 function knowsLeader({leader, instance}) {
-  // While the work of an expired term hangs, its instance still names itself.
-  if (leader) return leader.holder !== instance.holder || isLeader({instance});
+  if (leader) return !hasLostTerm({leader, instance}) && !replaced.has(leader.holder);
   // An instance outside the election doesn't read the lease, unless it reports candidate=false.
   return instance.readable && (instance.role !== 'none' || instance.candidate === false);
 }
@@ -83,22 +98,34 @@ const progress = lease => knowsLeader(lease) ? lease.leader?.epoch ?? (lease.ter
 /** A leader's answer stays at any age while the others confirm its term. After a restore, the epoch can also fall. */
 function replacesLease(next, shown) {
   return isLeader(next) || progress(next) > progress(shown)
-    || age(shown) > staleMs && !(isLeader(shown) && progress(next) === progress(shown));
+    || isStale(shown) && !(isLeader(shown) && progress(next) === progress(shown));
 }
 
-const knowsShares = ({instances, failure}) => Object.keys(instances).length > 0 && !failure;
+const knowsShares = ({instances, known}) => known && Object.keys(instances).length > 0;
 
 function replacesShares(next, shown) {
-  return age(shown) > staleMs || knowsShares(next) && !(knowsShares(shown) && shown.holder in next.instances);
+  return isStale(shown) || knowsShares(next) && !(knowsShares(shown) && shown.holder in next.instances);
+}
+
+/** Recognizes a restart. The page's own address says nothing about that, because it may be a load balancer. */
+function trackAddress({kind, name, address, holder}) {
+  if (replaced.delete(holder)) sharedAddresses.add(address);
+  if (!address || sharedAddresses.has(address)) return;
+  const key = `${address} ${kind} ${name}`;
+  const before = lastHolders.get(key);
+  if (before && before !== holder) replaced.add(before);
+  lastHolders.set(key, holder);
 }
 
 /** Adds the answers of one response, and forgets the instances and leases that no longer appear. */
 function keep(kept, answers, replaces) {
   for (const next of answers) {
+    trackAddress(next);
     const {shown = next, all = []} = kept.get(next.name) ?? {};
+    const isObsolete = ({holder}) => holder === next.holder || replaced.has(holder);
     kept.set(next.name, {
-      shown: next.holder && next.holder === shown.holder || replaces(next, shown) ? next : shown,
-      all: [next, ...all.filter(other => other.holder !== next.holder)]
+      shown: shown.holder && isObsolete(shown) || replaces(next, shown) ? next : shown,
+      all: [next, ...all.filter(other => !isObsolete(other))]
     });
   }
   for (const [name, entry] of kept) {
@@ -107,13 +134,17 @@ function keep(kept, answers, replaces) {
   }
 }
 
-function receive({now, leases, partitioned}) {
-  const times = {now: Date.parse(now), receivedAt: Date.now()};
-  keep(keptLeases, leases.map(lease => ({...lease, ...times, holder: lease.instance.holder})), replacesLease);
-  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({...view, ...times, name})), replacesShares);
+function receive({now, address, leases, partitioned}) {
+  // After the page's address was silent, other processes may be behind it.
+  if (failedPolls >= pollsBeforeError) [keptLeases, keptPartitions].forEach(kept => kept.clear());
+  const origin = {now: Date.parse(now), receivedAt: Date.now(), address};
+  keep(keptLeases, leases.map(lease => ({...lease, ...origin, kind: 'lease', holder: lease.instance.holder})), replacesLease);
+  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({...view, ...origin, kind: 'partitions', name})), replacesShares);
 }
 
 const isPaused = ({pauses}, name) => Object.hasOwn(pauses, '*') || Object.hasOwn(pauses, name);
+const isPausing = ({pausing}, name) => pausing?.includes(name);
+const pauseText = (lease, name) => isPausing(lease, name) ? 'Pausing' : 'Paused';
 
 function headline(lease, now) {
   const {name, leader} = lease;
@@ -126,13 +157,16 @@ function headline(lease, now) {
   ];
 }
 
+/** @param more one line of details, or several */
 function fact(name, value, more, isBad) {
-  return el('div', '', el('h3', '', name), el('p', isBad ? 'big bad' : 'big', value), el('p', '', el('small', '', more)));
+  return el('div', '', el('h3', '', name), el('p', isBad ? 'big bad' : 'big', value),
+    ...[more].flat().map(line => el('p', '', el('small', '', line))));
 }
 
 function instance(lease, now) {
   const {role, candidate, steppingDown, readable, confirmed, leadsUntil, restsUntil} = lease.instance;
   const does = candidate === false ? 'never leads'
+    : hasLostTerm(lease) ? 'has lost its term'
     : steppingDown ? 'steps down' : {leader: 'leads', standby: 'stands by'}[role] ?? 'is not in the election';
   const more = restsUntil ? `Rests for ${time(Date.parse(restsUntil) - now)}`
     : confirmed ? `Renewed ${time(now - Date.parse(confirmed))} ago, ${time(Date.parse(leadsUntil) - now)} left`
@@ -147,10 +181,11 @@ function listeners(lease) {
   const paused = [...listeners.messages, ...lease.streams]
     .filter(work => leads && (work.paused ?? isPaused(lease, work.name))).map(({name}) => name);
   const all = new Set([...running, ...stopped, ...paused]).size;
-  const value = all === 0 ? 'None' : leads ? `${running.length} of ${all} run` : `0 of ${all} run`;
+  const value = all === 0 ? 'None' : leads || running.length ? `${running.length} of ${all} run` : `${all} on standby`;
   const names = leads && stopped.length ? `Not running: ${stopped.join(', ')}` : [...running, ...stopped].join(', ');
-  const more = [names, paused.length && `${paused.length} paused`, inFlight ? `messages and calls in progress: ${inFlight}` : ''].filter(Boolean).join('; ');
-  return fact('Listener containers', value, more,
+  const more = [names, paused.length && `${paused.length} paused`].filter(Boolean).join('; ');
+  // The last line is always there, so that the page doesn't move with each message.
+  return fact('Listener containers', value, [more, `In progress: ${inFlight}`],
     leads ? stage === 'started' && stopped.length : running.length);
 }
 
@@ -164,8 +199,9 @@ function renewals({unconfirmedRenewals, unconfirmedStreak}) {
 }
 
 /** Lists the standbys. They are known only with lease.spread. */
-function others({instances}) {
+function others({instances, instance}) {
   if (!instances) return [];
+  if (!instance.readable || instance.role === 'none') return [el('p', 'others', 'The other instances are unknown')];
   const others = Object.entries(instances).filter(([, readiness]) => readiness !== 'leads');
   if (!others.length) return [el('p', 'others bad', 'No other instance could take over')];
   const list = el('ul', 'others', ...others.map(([holder, readiness]) => el('li', '',
@@ -175,35 +211,47 @@ function others({instances}) {
   return [list];
 }
 
-/** Draws a timeline of the terms, with gaps where no instance led. */
-function strip(terms, now) {
+/**
+ * Adds the length of each term, and why it has ended. Only its holder or the next leader records a term's end, so a term
+ * without one may be over. Its length is then unknown, and null.
+ */
+function termsOf(lease) {
+  const known = knowsLeader(lease);
+  return lease.terms.map(term => {
+    const until = end => end - Date.parse(term.begun);
+    if (term.ended) return {...term, length: until(Date.parse(term.ended))};
+    if (known && lease.leader?.epoch === term.epoch) return {...term, length: until(lease.now), reason: 'leads'};
+    return {...term, length: null, reason: known || hasLostTerm(lease) ? 'expired' : 'unknown'};
+  });
+}
+
+/** Draws a timeline of the terms, with gaps where no instance led. A term of unknown length gets the average one. */
+function strip(terms) {
   const strip = el('div', 'strip');
   strip.ariaHidden = 'true';
-  const add = (part, from, to) => {
-    part.style.flexGrow = Math.max(1, to - from);
+  const add = (part, length) => {
+    part.style.flexGrow = Math.max(1, length);
     strip.append(part);
   };
+  const lengths = terms.map(({length}) => length).filter(length => length !== null);
+  const average = lengths.reduce((sum, length) => sum + length / lengths.length, 0);
   terms.forEach((term, i) => {
-    const begun = Date.parse(term.begun);
-    const before = i ? Date.parse(terms[i - 1].ended) : begun;
-    if (begun - before >= 1000) {
-      const gap = el('span', 'gap');
-      gap.title = `Nobody led for ${time(begun - before)}`;
-      add(gap, before, begun);
-    }
-    const part = el('span', '', el('b', '', short(term.holder), el('small', '', `epoch ${term.epoch}`)));
-    add(coloured(term.holder, part), begun, term.ended ? Date.parse(term.ended) : now);
+    const idle = i ? Date.parse(term.begun) - Date.parse(terms[i - 1].ended) : 0;
+    if (idle >= 1000) add(Object.assign(el('span', 'gap'), {title: `Nobody led for ${time(idle)}`}), idle);
+    const part = el('span', '', el('b', '', short(term.holder),
+      el('small', '', `epoch ${term.epoch}${term.length === null ? `, ${term.reason}` : ''}`)));
+    add(coloured(term.holder, part), term.length ?? average);
   });
   return strip;
 }
 
-function terms(terms, now) {
-  return el('ol', 'terms', ...terms.toReversed().map(({holder, epoch, begun, ended, reason}) => el('li', '',
+function terms(terms) {
+  return el('ol', 'terms', ...terms.toReversed().map(({holder, epoch, begun, ended, length, reason}) => el('li', '',
     coloured(holder, el('span', 'who', short(holder))),
     el('span', '', `epoch ${epoch}`),
-    el('span', '', `${ended ? '' : 'for '}${time((ended ? Date.parse(ended) : now) - Date.parse(begun))}`),
+    el('span', '', length === null ? '–' : `${ended ? '' : 'for '}${time(length)}`),
     el('span', '', `from ${clock(begun)}`),
-    el('span', '', ended ? reason : 'leads'))));
+    el('span', '', reason))));
 }
 
 /** A cell of a table, with an optional second line. */
@@ -232,14 +280,13 @@ function scheduleCell(schedule) {
   return kind ? cell(`every ${readableDurations(period)}`, false, kind) : cell(schedule);
 }
 
-/** A run in progress hides an earlier success, but not an earlier failure. */
-function outcomeCell({outcome, failure, running, stuck}, paused) {
+/** A run in progress hides an earlier success, but not an earlier failure. A paused job's failure is no alarm. */
+function outcomeCell({outcome, failure, running, runningSince, stuck}, paused) {
   // The class's name without its package. The tooltip has the full name.
   const cause = failure?.split('.').at(-1);
   const result = stuck ? cell('Hangs', true)
-    : paused ? cell('Paused', false, outcome === 'failure' ? 'Last run failed' : '')
-    : outcome === 'failure' ? cell('Failed', true, cause)
-    : cell(running ? 'In progress' : outcome ? 'Succeeded' : '–');
+    : outcome === 'failure' ? cell('Failed', !paused, cause)
+    : cell(running || runningSince ? 'In progress' : outcome ? 'Succeeded' : '–');
   return Object.assign(result, {title: failure ?? ''});
 }
 
@@ -254,7 +301,7 @@ function jobs(lease) {
       scheduleCell(schedule),
       Object.assign(cell(lastRun ? clock(lastRun) : leads ? 'None known' : 'Unknown'), {title: lastRun ?? ''}),
       outcomeCell(job, paused),
-      cell(nextRun && !paused ? clock(nextRun) : '–'),
+      cell(paused ? 'Paused' : nextRun ? clock(nextRun) : '–'),
       cell(runningSince ? `For ${time(lease.now - Date.parse(runningSince))}` : running ? 'Yes' : leads ? 'No' : 'Not here', stuck),
       cell(overdue, overdueSeconds && !paused, missed ? `${missed} missed` : '')];
   });
@@ -263,9 +310,9 @@ function jobs(lease) {
 }
 
 function streams(streams, owner = 'this instance') {
-  const rows = streams.map(({name, paused, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
+  const rows = streams.map(({name, pause, readings, handled, reconnects, failures, forgottenPositions, silenceSeconds, failure}) => [
     name,
-    paused ? cell('Paused') : cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
+    pause ? cell(pause) : cell(failure ? 'Fails' : silenceSeconds == null ? 'Not here' : readings ? 'Reads' : 'Reconnects', failure,
       readings > 1 ? plural(readings, 'reading') : ''),
     cell(silenceSeconds == null ? '–' : time(silenceSeconds * 1000)),
     cell(handled),
@@ -280,7 +327,7 @@ function messages(lease) {
   const {messages = [], running, stopped, stage} = lease.listeners;
   const rows = messages.map(({name, handled, failed, paused}) => [
     name,
-    running.includes(name) ? cell('Runs') : !isLeader(lease) ? cell('Not here') : paused ? cell('Paused')
+    paused ? cell(pauseText(lease, name)) : running.includes(name) ? cell('Runs') : !isLeader(lease) ? cell('Not here')
       : stopped.includes(name) ? cell('Stopped', stage === 'started') : cell('–'),
     cell(handled),
     cell(failed, failed && !paused)]);
@@ -294,11 +341,17 @@ const notes = (...failures) => [...new Set(failures)].filter(Boolean)
 
 const remark = text => el('p', 'note neutral', text);
 
+/** Says what the page doesn't know, although nothing is wrong. */
+const aside = text => el('p', 'place', text);
+
+const replacedNotes = ids => notes(...ids.filter(id => replaced.has(id))
+  .map(id => `The lease still names ${id}, but another process answers at its address.`));
+
 /** The notes of the shown answer, and then those of the other instances with their name and age. */
 function allNotes({shown, all}, notesOf) {
   const foreign = all.filter(other => other.holder !== shown.holder).flatMap(other =>
     notesOf(other).map(note => el('p', 'note', `${source(other)}, ${time(age(other))} ago: `, ...note.childNodes)));
-  const stale = age(shown) > staleMs && `${source(shown)} last answered ${time(age(shown))} ago. What follows may be outdated.`;
+  const stale = isStale(shown) && `${source(shown)} last answered ${time(age(shown))} ago. What follows may be outdated.`;
   return [...notes(stale), ...notesOf(shown), ...foreign];
 }
 
@@ -312,21 +365,24 @@ function leaseNotes(lease, isShown) {
 
 function article(kept) {
   const lease = kept.shown;
-  const {now} = lease;
+  const {now, leader} = lease;
+  const history = termsOf(lease);
   return el('article', '',
     ...headline(lease, now),
     ...others(lease),
     ...allNotes(kept, answer => leaseNotes(answer, answer === lease)),
-    ...lease.leader && lease.leader.holder !== lease.holder
-      ? [remark(`The leader hasn't answered this page. ${source(lease)} doesn't know whether work fails, hangs or is paused.`)] : [],
-    ...Object.entries(lease.pauses).map(([name, since]) => remark(`${name === '*' ? 'All work' : name} is paused, since ${clock(since)}.`)),
-    ...lease.terms.length ? [strip(lease.terms, now)] : [],
+    ...replacedNotes([leader?.holder]),
+    ...leader && knowsLeader(lease) && !isLeader(lease)
+      ? [aside(`This is the view of ${source(lease)}. Only the leader knows whether work fails, hangs or is paused.`)] : [],
+    ...Object.entries(lease.pauses).map(([name, since]) => remark(
+      `${name === '*' ? 'All work' : name} is paused, since ${clock(since)}${isPausing(lease, name) ? ', but still running' : ''}.`)),
+    ...history.length ? [strip(history)] : [],
     el('section', 'facts', instance(lease, now), listeners(lease),
       renewals(lease), count('Refused commits', lease.refusedCommits)),
     ...jobs(lease),
-    ...streams(lease.streams.map(stream => ({...stream, paused: isPaused(lease, stream.name)}))),
+    ...streams(lease.streams.map(stream => ({...stream, pause: isPaused(lease, stream.name) && pauseText(lease, stream.name)}))),
     ...messages(lease),
-    ...lease.terms.length ? [el('h3', '', 'The last terms'), terms(lease.terms, now)] : [],
+    ...history.length ? [el('h3', '', 'The last terms'), terms(history)] : [],
     el('p', 'place', `Kept in ${lease.location}`),
     el('p', 'place', `Times are in this browser's time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`));
 }
@@ -344,16 +400,29 @@ function problem({kind, count, partitions, descriptions}) {
 const partitionNotes = ({stateFailure, failure, streams, problems}) =>
   [...notes(stateFailure, failure, ...streams.map(stream => stream.failure)), ...problems.map(problem)];
 
+const unknownOwners = name => el('h2', '', 'Who works on ', el('b', '', name), ' is unknown');
+
+/** Shows only the instance's own part, because it doesn't or can't read the member leases. */
+function ownShare(kept) {
+  const {shown} = kept;
+  return el('article', '', unknownOwners(shown.name),
+    el('p', 'since', plural(shown.total, 'partition')),
+    ...allNotes(kept, partitionNotes),
+    ...shown.holder ? [
+      el('section', 'facts',
+        fact(`This instance, ${time(age(shown))} ago`, `${source(shown)} works on ${shown.held}`, 'Its share is unknown'),
+        renewals(shown)),
+      ...streams(shown.streams)
+    ] : [aside("This instance takes no partitions, so it doesn't watch the others.")]);
+}
+
 /** Shows a partitioned lease, and the partitions of each instance. */
 function shares(kept) {
+  if (!kept.shown.known) return ownShare(kept);
   const {name, total, held, share, free, moved, stateFailure, problems, instances, streams: read, ...counts} = kept.shown;
   const all = Object.entries(instances);
-  if (!all.length && !counts.holder && !stateFailure) {
-    return el('article', '', el('h2', '', el('b', '', name)), ...allNotes(kept, partitionNotes),
-      remark("This instance takes no partitions, and doesn't know who works on them."));
-  }
   const heard = kept.all.filter(({holder}) => holder in instances);
-  const unheard = Object.keys(instances).filter(id => !heard.some(({holder}) => holder === id));
+  const unheard = Object.keys(instances).filter(id => !replaced.has(id) && !heard.some(({holder}) => holder === id));
   const strip = el('div', 'strip', ...all.map(([id, numbers]) => {
     const part = coloured(id, el('span', '', el('b', '', short(id), el('small', '', plural(numbers.length, 'partition')))));
     part.style.flexGrow = numbers.length;
@@ -370,8 +439,9 @@ function shares(kept) {
     el('h2', free === total ? 'bad' : '', free === total ? 'Nobody works on ' : '', el('b', '', name)),
     el('p', 'since', `${plural(total, 'partition')} on ${plural(all.length, 'instance')}`),
     ...allNotes(kept, partitionNotes),
-    ...unheard.length && counts.holder
-      ? [remark(`No answer from ${unheard.map(short).join(', ')}. Each instance knows only the problems of its own partitions.`)] : [],
+    ...replacedNotes(Object.keys(instances)),
+    ...unheard.length
+      ? [aside(`Each instance knows only its own partitions, so the problems of ${unheard.map(short).join(', ')} are unknown.`)] : [],
     strip,
     el('section', 'facts',
       fact(`This instance, ${time(age(kept.shown))} ago`, `${source(kept.shown)} works on ${held}`, `Its share is ${share}`),
@@ -402,11 +472,12 @@ function show() {
   patch(main.firstElementChild, el('div', '', ...leases.map(article), ...partitioned.map(shares)));
   const news = [
     ...leases.map(({shown}) => `${headline(shown, shown.now)[0].textContent}${shown.leader && knowsLeader(shown) ? `, epoch ${shown.leader.epoch}` : ''}.`),
-    ...partitioned.map(({shown}) => shown).filter(knowsShares)
-      .map(({name, instances}) => `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
+    ...partitioned.map(({shown: {name, instances, known}}) => !known ? `${unknownOwners(name).textContent}.`
+      : `${name} is shared by ${plural(Object.keys(instances).length, 'instance')}.`)
   ].join(' ') || 'Leases';
   if (announcement.textContent !== news) announcement.textContent = news;
-  document.title = news;
+  const stale = failedPolls >= pollsBeforeError || [...leases, ...partitioned].some(({shown}) => isStale(shown));
+  document.title = stale ? `Outdated: ${news}` : news;
 }
 
 /** Shows or clears the error. An unchanged text is left alone, so that a screen reader announces it once. */
@@ -432,8 +503,7 @@ async function poll() {
   }
   setTimeout(poll, 1000);
   failedPolls = problem ? failedPolls + 1 : 0;
-  // Behind a load balancer, one instance that is down fails only some of the polls.
-  showError(failedPolls >= 3 || !lastResponseAt ? problem : '');
+  showError(failedPolls >= pollsBeforeError || !lastResponseAt ? problem : '');
   if (lastResponseAt) show();
 }
 

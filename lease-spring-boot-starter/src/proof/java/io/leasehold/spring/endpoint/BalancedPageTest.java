@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.assertj.core.api.AbstractStringAssert;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,6 +48,24 @@ import tools.jackson.databind.node.ObjectNode;
 class BalancedPageTest {
     private static final String MARKUP = "<img src=x>";
 
+    /** The lowest WCAG contrast of any text, with the opacity of its ancestors. */
+    private static final String LOWEST_CONTRAST = """
+            const channels = colour => colour.match(/[\\d.]+/g).map(Number);
+            const luminance = rgb => [0.2126, 0.7152, 0.0722].reduce((sum, weight, i) =>
+              sum + weight * (rgb[i] <= 10 ? rgb[i] / 3294.6 : ((rgb[i] / 255 + 0.055) / 1.055) ** 2.4), 0);
+            const styles = element => element ? [getComputedStyle(element), ...styles(element.parentElement)] : [];
+            return Math.min(...[...document.querySelectorAll('main *')]
+              .filter(element => [...element.childNodes].some(child => child instanceof Text))
+              .map(styles)
+              .map(all => {
+                const paper = all.map(style => channels(style.backgroundColor)).find(rgb => rgb.length === 3);
+                const opacity = all.reduce((product, style) => product * style.opacity, 1);
+                const ink = channels(all[0].color).map((value, i) => value * opacity + paper[i] * (1 - opacity));
+                const [dark, light] = [luminance(ink), luminance(paper)].sort((a, b) => a - b);
+                return (light + 0.05) / (dark + 0.05);
+              }));
+            """;
+
     private static Browser browser;
     private static PageBalancer balancer;
     private static PartitionedApplication first;
@@ -58,18 +75,7 @@ class BalancedPageTest {
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
         browser = new Browser(directory);
-        browser.runBeforeEachPage("""
-                let scheduled = Promise.withResolvers();
-                window.setTimeout = task => scheduled.resolve(task);
-                window.pollOnce = async () => {
-                  const task = await scheduled.promise;
-                  scheduled = Promise.withResolvers();
-                  await task();
-                  return document.body.innerText;
-                };
-                window.testTime = Date.now();
-                Date.now = () => testTime;
-                """);
+        browser.controlPolls();
         balancer = new PageBalancer();
         String url = PartitionedApplication.newDatabase();
         first = instance(url, "host-1", true);
@@ -108,9 +114,9 @@ class BalancedPageTest {
         counts.countFailed();
         open(first, second, third);
 
-        awaitSteady(page -> page.contains("host-1 leads", "host-2 leads", "Failed\nIllegalStateException")
+        browser.awaitSteady(page -> page.contains("host-1 leads", "host-2 leads", "Failed\nIllegalStateException")
                 .containsPattern(MARKUP + "\\s+Runs\\s+2\\s+1")
-                .doesNotContain("stands by", "Nobody", "hasn't answered", "mail server"));
+                .doesNotContain("stands by", "Nobody", "Only the leader knows", "mail server"));
         assertThat(browser.run("return document.images.length").asInt()).isZero();
         picture("leaders", 390);
     }
@@ -119,13 +125,13 @@ class BalancedPageTest {
     void aPinnedConnectionDoesNotHideTheLeaders() {
         balancer.pins = true;
         open(third);
-        awaitSteady(page -> page.contains("host-3"));
+        browser.awaitSteady(page -> page.contains("host-3"));
 
         balancer.ports = List.of(first.port(), second.port(), third.port());
 
         // The polls are counted, because Tomcat closes any connection after 100 requests.
         for (int poll = 0; poll < 12; poll++) {
-            browser.run("return pollOnce()");
+            browser.poll();
         }
         assertThat(browser.text()).contains("host-1 leads", "host-2 leads");
     }
@@ -133,40 +139,41 @@ class BalancedPageTest {
     @Test
     void aKeptAnswerAgesAndYieldsToANewerEpoch() throws IOException {
         open(first, second, third);
-        awaitSteady(page -> page.contains("host-1 leads"));
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
 
         balancer.ports = List.of(DOWN, second.port(), third.port());
         browser.run("testTime += 90_000");
-        awaitSteady(page ->
+        browser.awaitSteady(page ->
                 page.contains("host-1 leads", "host-1 last answered 1 min ago").doesNotContain("502"));
+        assertThat(browser.title()).startsWith("Outdated: ");
         picture("silent-leader", 1280);
 
         balancer.ports = List.of(DOWN, third.port());
         move("orders", first, second);
-        awaitSteady(page -> page.contains("orders is led by host-2", "The leader hasn't answered")
+        browser.awaitSteady(page -> page.contains("orders is led by host-2", "Only the leader knows whether")
                 .doesNotContain("host-1 leads"));
 
         balancer.ports = List.of(DOWN);
-        awaitSteady(page -> page.contains("status 502"));
+        browser.awaitSteady(page -> page.contains("status 502"));
     }
 
     @Test
     void aKeptAnswerYieldsToTheEndOfItsTermButNotToAnOutdatedStandby() throws Exception {
         String outdated = second.get("/lease").body();
         open(first);
-        awaitSteady(page -> page.contains("host-1 leads"));
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
 
         balancer.ports = List.of(second.port());
         lifecycle(second, "orders").lease().rest(Duration.ofHours(1));
         lifecycle(first, "orders").lease().rest(Duration.ofHours(1));
-        awaitSteady(page -> page.contains("Nobody leads orders"));
+        browser.awaitSteady(page -> page.contains("Nobody leads orders"));
 
         move("orders", first, second);
         move("orders", second, first);
         balancer.ports = List.of(first.port());
-        awaitSteady(page -> page.contains("host-1 leads"));
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
         balancer.editJson = json -> outdated;
-        awaitSteady(page -> page.contains("host-1 leads"));
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
     }
 
     @Test
@@ -178,10 +185,11 @@ class BalancedPageTest {
             }
         }));
         open(third);
-        awaitSteady(page -> page.contains("The leader of orders is unknown").doesNotContain("Nobody"));
+        browser.awaitSteady(
+                page -> page.contains("The leader of orders is unknown").doesNotContain("Nobody"));
 
         balancer.ports = List.of(first.port(), second.port(), third.port());
-        awaitSteady(page -> page.contains("host-1 leads", "host-3, 0 s ago: " + MARKUP));
+        browser.awaitSteady(page -> page.contains("host-1 leads", "host-3, 0 s ago: " + MARKUP));
     }
 
     @Test
@@ -189,15 +197,18 @@ class BalancedPageTest {
         edit(json -> json.get("leases").forEach(lease -> ((ObjectNode) lease.get("instance")).putNull("leadsUntil")));
         open(first);
 
-        awaitSteady(page -> page.contains("The leader of orders is unknown"));
+        browser.awaitSteady(
+                page -> page.contains("The leader of orders is unknown", "host-1 has lost its term", "Expired")
+                        .doesNotContain("host-1 leads"));
     }
 
     @Test
-    void aNonCandidateNamesTheLeaderAndShowsThatItHasNotAnswered() throws IOException {
+    void aNonCandidateNamesTheLeaderAndSaysWhatItDoesNotKnow() throws IOException {
         open(third);
 
-        awaitSteady(page -> page.contains("orders is led by host-1", "host-3 never leads", "The leader hasn't answered")
-                .doesNotContain("Nobody", "Rests", "taken over soon"));
+        browser.awaitSteady(
+                page -> page.contains("orders is led by host-1", "host-3 never leads", "Only the leader knows whether")
+                        .doesNotContain("Nobody", "Rests", "taken over soon"));
         picture("no-candidate", 1280);
     }
 
@@ -209,13 +220,13 @@ class BalancedPageTest {
         CompletableFuture<Void> run = CompletableFuture.runAsync(BalancedPageTest::runJobs);
         try {
             open(first);
-            awaitSteady(page -> page.contains("Hangs", "1 call hangs").doesNotContain("Succeeded"));
+            browser.awaitSteady(page -> page.contains("Hangs", "1 call hangs").doesNotContain("Succeeded"));
             picture("hanging", 1280);
         } finally {
             release.complete(true);
             run.join();
         }
-        awaitSteady(page -> page.contains("Succeeded").doesNotContain("Hangs"));
+        browser.awaitSteady(page -> page.contains("Succeeded").doesNotContain("Hangs"));
     }
 
     @Test
@@ -226,10 +237,13 @@ class BalancedPageTest {
         for (List<String> names : List.of(List.of("*"), List.of("reports.send", "changes", MARKUP))) {
             try {
                 names.forEach(orders::pause);
-                awaitSteady(page -> page.contains(names.size() == 1 ? "All work is paused" : MARKUP + " is paused")
-                        .containsPattern("changes\\s+Paused")
-                        .containsPattern(MARKUP + "\\s+Paused")
-                        .contains("Paused\nLast run failed", "0 of 2 run"));
+                browser.awaitSteady(
+                        page -> page.contains(names.size() == 1 ? "All work is paused" : MARKUP + " is paused")
+                                .containsPattern("changes\\s+Paused")
+                                .containsPattern(MARKUP + "\\s+Paused")
+                                .containsPattern("Failed\\s+IllegalStateException\\s+Paused")
+                                .contains("0 of 2 run")
+                                .doesNotContain("still running"));
                 assertThat(browser.run("""
                         const orders = [...document.querySelectorAll('article')].find(a => a.innerText.startsWith('orders'));
                         return [...orders.querySelectorAll('.bad, .note:not(.neutral), img')].map(red => red.outerHTML);
@@ -241,18 +255,124 @@ class BalancedPageTest {
                 names.forEach(orders::resume);
             }
         }
-        awaitSteady(page -> page.contains("Failed", "2 of 2 run").doesNotContain("Paused"));
+        browser.awaitSteady(page -> page.contains("Failed", "2 of 2 run").doesNotContain("Paused"));
+    }
+
+    @Test
+    void aPausedJobThatIsRunByHandShowsItsOutcomeAndItsPause() {
+        LeaderLifecycle orders = lifecycle(first, "orders");
+        open(first);
+        try {
+            orders.pause("reports.collect");
+            runJobs();
+            orders.runJob("reports.collect");
+            runJobs();
+
+            browser.awaitSteady(page -> page.containsPattern("fixed delay\\s+.*\\d.*\\s+Succeeded\\s+Paused"));
+        } finally {
+            orders.resume("reports.collect");
+        }
+    }
+
+    @Test
+    void aPauseThatWaitsForItsWorkIsNotShownAsFinished() throws IOException {
+        LeaderLifecycle orders = lifecycle(first, "orders");
+        FakeContainer listener = first.context().getBean(FakeContainer.class);
+        CompletableFuture<Runnable> stopped = new CompletableFuture<>();
+        listener.onStop(stopped::complete);
+        open(first);
+        try {
+            assertThat(ManagedLease.ACCESSOR.get(orders).operations().pause("*", Duration.ZERO))
+                    .isFalse();
+            browser.awaitSteady(page -> page.containsPattern("All work is paused, since .*, but still running")
+                    .containsPattern(MARKUP + "\\s+Pausing")
+                    .containsPattern("changes\\s+Paused"));
+            picture("pausing", 1280);
+
+            stopped.join().run();
+            browser.awaitSteady(
+                    page -> page.containsPattern(MARKUP + "\\s+Paused").doesNotContain("still running"));
+        } finally {
+            listener.onStop(Runnable::run);
+            stopped.getNow(() -> {}).run();
+            orders.resume("*");
+        }
+    }
+
+    @Test
+    void aHealthyInstanceShowsNoAlarmAtItsOwnAddress() throws IOException {
+        for (PartitionedApplication instance : List.of(third, second)) {
+            open(instance);
+
+            browser.awaitSteady(page -> {
+                page.contains("orders is led by host-1", "2 on standby")
+                        .doesNotContain("0 of 2", "No answer", "hasn't answered");
+                assertThat(browser.run("return document.querySelectorAll('.note:not(:empty)').length")
+                                .asInt())
+                        .isZero();
+                assertThat(browser.alarms()).isEmpty();
+            });
+        }
+        picture("healthy", 1280);
+    }
+
+    @Test
+    void aMessageInProgressMovesNothing() throws IOException {
+        String positions = "return [...document.querySelectorAll('table')].map(table => table.offsetTop).join()";
+        open(first);
+        for (int width : List.of(390, 800, 1280)) {
+            picture("steady", width);
+            edit(json -> json.get("leases").forEach(lease -> ((ObjectNode) lease.get("listeners")).put("inFlight", 0)));
+            browser.awaitSteady(page -> page.contains("host-1 leads"));
+            String idle = browser.run(positions).asString();
+
+            edit(json ->
+                    json.get("leases").forEach(lease -> ((ObjectNode) lease.get("listeners")).put("inFlight", 250)));
+
+            assertThat(browser.poll()).contains("250");
+            assertThat(browser.run(positions).asString()).isEqualTo(idle);
+        }
+    }
+
+    @Test
+    void aSilentAddressMarksTheTitleAndLeavesTheTextReadable() throws IOException {
+        open(first);
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
+        assertThat(browser.title()).doesNotContain("Outdated");
+
+        balancer.ports = List.of(DOWN);
+        browser.awaitSteady(page -> page.contains("status 502"));
+        assertThat(browser.title()).startsWith("Outdated: ").contains("orders is led by host-1");
+        // The first is dark, and the second light.
+        for (int width : List.of(390, 1280)) {
+            picture("silent-" + width, width);
+            assertThat(browser.run(LOWEST_CONTRAST).asDouble()).isGreaterThanOrEqualTo(4.5);
+        }
+
+        // Another host has taken over the address.
+        balancer.ports = List.of(third.port());
+        assertThat(browser.poll()).contains("host-3 never leads").doesNotContain("host-1 leads", "status 502");
+        assertThat(browser.title()).doesNotContain("Outdated");
+    }
+
+    @Test
+    void instancesThatReportTheSameAddressAreNotTakenForRestarts() {
+        edit(json -> ((ObjectNode) json).put("address", "localhost:8080"));
+        open(first, second, third);
+
+        browser.awaitSteady(
+                page -> page.contains("host-1 leads", "host-2 leads").doesNotContain("another process"));
     }
 
     @Test
     void theFailureOfAPartitionStaysVisibleWhicheverInstanceAnswers() throws IOException {
         FakeStream prices = second.context().getBean("prices", FakeStream.class);
         open(first);
-        awaitSteady(page -> page.contains("works on 1"));
+        browser.awaitSteady(page -> page.contains("works on 1"));
         balancer.ports = List.of(first.port(), second.port(), third.port());
         try {
             prices.fail(second.partitions().held().get(0).number());
-            awaitSteady(page -> page.contains("host-1 works on 1", "host-2, 0 s ago: ")
+            browser.awaitSteady(page -> page.contains("host-1 works on 1", "host-2, 0 s ago: ")
                     .containsPattern("prices on host-1\\s+Reads")
                     .containsPattern("prices on host-2\\s+Fails"));
             picture("partitions", 1280);
@@ -262,7 +382,8 @@ class BalancedPageTest {
 
         balancer.ports = List.of(first.port());
         browser.run("testTime += 90_000");
-        awaitSteady(page -> page.contains("No answer from host-2").doesNotContain("Fails"));
+        browser.awaitSteady(
+                page -> page.contains("problems of host-2 are unknown").doesNotContain("Fails"));
     }
 
     private static void edit(Consumer<JsonNode> change) {
@@ -276,15 +397,6 @@ class BalancedPageTest {
     private static void open(PartitionedApplication... instances) {
         balancer.ports = Stream.of(instances).map(PartitionedApplication::port).toList();
         browser.open(balancer.page());
-    }
-
-    /** Waits until the page passes the check after each poll of a whole round. */
-    private static void awaitSteady(Consumer<AbstractStringAssert<?>> check) {
-        await().untilAsserted(() -> {
-            for (int poll = 0; poll < 4; poll++) {
-                check.accept(assertThat(browser.run("return pollOnce()").asString()));
-            }
-        });
     }
 
     private static void picture(String name, int width) throws IOException {

@@ -19,8 +19,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.assertj.core.api.AbstractStringAssert;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -81,7 +83,49 @@ final class Browser implements AutoCloseable {
         post(session + "/url", Map.of("url", url));
     }
 
-    void runBeforeEachPage(String script) {
+    /** From now on, a page polls only when the test calls {@code pollOnce()}, and its clock is {@code testTime}. */
+    void controlPolls() {
+        runBeforeEachPage("""
+                let scheduled = Promise.withResolvers();
+                window.setTimeout = task => scheduled.resolve(task);
+                window.pollOnce = async () => {
+                  const task = await scheduled.promise;
+                  scheduled = Promise.withResolvers();
+                  await task();
+                  return document.body.innerText;
+                };
+                window.testTime = Date.now();
+                Date.now = () => testTime;
+                """);
+    }
+
+    /** Waits until the page passes the check after each of four polls. Needs {@link #controlPolls()}. */
+    void awaitSteady(Consumer<AbstractStringAssert<?>> check) {
+        await().untilAsserted(() -> {
+            for (int poll = 0; poll < 4; poll++) {
+                check.accept(assertThat(poll()));
+            }
+        });
+    }
+
+    /** Returns the text after the next poll. Needs {@link #controlPolls()}. */
+    String poll() {
+        return run("return pollOnce()").asString();
+    }
+
+    String title() {
+        return run("return document.title").asString();
+    }
+
+    /** The texts that the page shows in red. */
+    List<String> alarms() {
+        return run("return [...document.querySelectorAll('.bad, .note:not(.neutral, :empty)')].map(red => red.innerText)")
+                .valueStream()
+                .map(JsonNode::asString)
+                .toList();
+    }
+
+    private void runBeforeEachPage(String script) {
         tell("Page.addScriptToEvaluateOnNewDocument", Map.of("source", script));
     }
 

@@ -75,7 +75,7 @@ class LeasePageTest {
             Application second = start("host-2");
             browser.open("http://localhost:" + second.port() + "/actuator/lease/ui");
             await().untilAsserted(() -> assertThat(browser.text())
-                    .contains("orders is led by host-1", "epoch 7", "host-2 stands by", "0 of 2 run"));
+                    .contains("orders is led by host-1", "epoch 7", "host-2 stands by", "2 on standby"));
 
             first.lease().stepDown();
             await().untilAsserted(() -> assertThat(browser.text())
@@ -112,7 +112,7 @@ class LeasePageTest {
                     browser.picture(390, 1100, colors, PICTURES.resolve("instances-" + colors + "-narrow.png"));
                 }
             }
-            browser.open("http://localhost:" + first.port() + "/actuator/lease/ui");
+            browser.open("http://localhost:" + first.port() + "/actuator/lease/ui/");
             await().untilAsserted(() -> assertThat(browser.text()).contains("No other instance could take over"));
             browser.picture(1280, 1000, "light", PICTURES.resolve("alone-wide.png"));
         }
