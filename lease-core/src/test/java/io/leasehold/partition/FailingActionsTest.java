@@ -9,19 +9,12 @@ import io.leasehold.internal.election.Scheduler;
 import io.leasehold.internal.partition.PartitionWiring;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** When an action of {@code forEach} that throws is a problem. */
 class FailingActionsTest {
-    private static final Consumer<Partition> FAILS_FOR_3 = partition -> {
-        if (partition.number() == 3) {
-            throw new IllegalStateException("secret");
-        }
-    };
-
     private final ManualClock clock = new ManualClock();
     private final MemoryCluster cluster = new MemoryCluster();
     private final Partitions partitions = cluster.start(
@@ -39,9 +32,16 @@ class FailingActionsTest {
         cluster.close();
     }
 
+    private static void failFor3(Partition partition) {
+        if (partition.number() == 3) {
+            throw new IllegalStateException("secret");
+        }
+    }
+
     private void fail(String name, int times) {
         for (int run = 0; run < times; run++) {
-            assertThatThrownBy(() -> partitions.forEach(name, FAILS_FOR_3)).hasMessage("secret");
+            assertThatThrownBy(() -> partitions.forEach(name, FailingActionsTest::failFor3))
+                    .hasMessage("secret");
         }
     }
 
@@ -51,7 +51,7 @@ class FailingActionsTest {
         fail("read", 2);
         assertThat(partitions.problems()).isEmpty();
 
-        partitions.forEach("read", Runnable::run, FAILS_FOR_3);
+        partitions.forEach("read", Runnable::run, FailingActionsTest::failFor3);
 
         assertThat(partitions.problems()).singleElement().satisfies(problem -> {
             assertThat(problem.partition()).isEqualTo(3);
@@ -103,7 +103,7 @@ class FailingActionsTest {
         for (int name = 0; name < 300; name++) {
             fail("send " + name, 1);
         }
-        clock.advance(Duration.ofHours(120));
+        clock.advance(Duration.ofDays(5));
 
         fail("read", 3);
 
