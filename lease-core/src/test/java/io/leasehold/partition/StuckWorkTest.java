@@ -176,9 +176,11 @@ class StuckWorkTest {
 
         await().atMost(LONG).until(() -> {
             partitions.forEach("work", Workers.SHARED, partition -> {
-                runs.incrementAndGet(partition.number());
+                int run = runs.incrementAndGet(partition.number());
                 hangIfStuck(partition);
-                throw new IllegalStateException("logged");
+                if (run == 1) {
+                    throw new IllegalStateException("logged");
+                }
             });
             return runs.get(0) > 2 && runs.get(STUCK) > 0;
         });
