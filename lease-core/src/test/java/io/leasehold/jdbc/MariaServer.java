@@ -10,6 +10,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -62,7 +63,7 @@ public final class MariaServer {
     }
 
     /** Starts a server that no other test uses. */
-    static MariaServer start() {
+    static MariaServer start(String... options) {
         Requirements.require(
                 Files.isExecutable(Path.of(SERVER)) && Files.isExecutable(Path.of(INSTALL)),
                 "MariaDB (mariadb-server) is not installed");
@@ -86,23 +87,22 @@ public final class MariaServer {
                         "MariaDB could not be set up: " + Files.readString(directory.resolve("log")));
             }
             int port = Ports.reserve();
-            MariaServer server = new MariaServer(
-                    directory,
-                    List.of(
-                            SERVER,
-                            "--no-defaults",
-                            user,
-                            "--datadir=" + data,
-                            "--port=" + port,
-                            "--bind-address=127.0.0.1",
-                            "--socket=" + directory.resolve("s"),
-                            "--pid-file=" + directory.resolve("pid"),
-                            "--max-connections=200",
-                            "--innodb-flush-log-at-trx-commit=0",
-                            "--innodb-doublewrite=OFF",
-                            "--innodb-log-file-size=8M",
-                            "--skip-name-resolve"),
-                    port);
+            List<String> command = new ArrayList<>(List.of(
+                    SERVER,
+                    "--no-defaults",
+                    user,
+                    "--datadir=" + data,
+                    "--port=" + port,
+                    "--bind-address=127.0.0.1",
+                    "--socket=" + directory.resolve("s"),
+                    "--pid-file=" + directory.resolve("pid"),
+                    "--max-connections=200",
+                    "--innodb-flush-log-at-trx-commit=0",
+                    "--innodb-doublewrite=OFF",
+                    "--innodb-log-file-size=8M",
+                    "--skip-name-resolve"));
+            command.addAll(List.of(options));
+            MariaServer server = new MariaServer(directory, command, port);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server.process, directory)));
             awaitServer(server.process, port);
             return server;

@@ -8,12 +8,14 @@ import org.jspecify.annotations.Nullable;
 
 /** MariaDB, as far as it differs from MySQL. */
 final class MariaDbDialect extends MysqlDialect {
+    private static final String SET_STATEMENT = "set statement innodb_snapshot_isolation = 0 for ";
+
     /**
      * Turns off snapshot isolation for one statement. Otherwise a transaction would fail whenever another one has
      * written the state since it began. The statements check the latest version of the row themselves. The prefix is an
      * executable comment, because MySQL's driver doesn't run a query that begins with {@code set}.
      */
-    private static final String WITHOUT_SNAPSHOT = "/*M! set statement innodb_snapshot_isolation = 0 for */ ";
+    private static final String WITHOUT_SNAPSHOT = "/*M! " + SET_STATEMENT + "*/ ";
 
     /** Precedes each statement that locks the state's row in a transaction. */
     private final String onLatestRow;
@@ -82,6 +84,14 @@ final class MariaDbDialect extends MysqlDialect {
         return runsCompounds && isMariaDb(transaction)
                 ? new MariaDbPrecondition(this, transaction, table, identity)
                 : null;
+    }
+
+    /**
+     * Adapts a statement for use within a compound statement. The server would log it without the start of the executable
+     * comment, and its replicas would stop at that syntax error.
+     */
+    static String asInnerStatement(String sql) {
+        return sql.replace(WITHOUT_SNAPSHOT, SET_STATEMENT);
     }
 
     @Override

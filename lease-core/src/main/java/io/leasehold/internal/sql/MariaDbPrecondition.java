@@ -33,8 +33,9 @@ final class MariaDbPrecondition implements Precondition {
 
     @Override
     public PreparedStatement prepare(String sql, Duration idleLimit) throws SQLException {
-        return transaction.prepareStatement("if " + condition + " then " + dialect.idleLimit(idleLimit) + "; " + sql
-                + "; select row_count(); else signal sqlstate '" + ELSEWHERE + "'; end if");
+        return transaction.prepareStatement("if " + condition + " then " + dialect.idleLimit(idleLimit) + "; "
+                + MariaDbDialect.asInnerStatement(sql) + "; select row_count(); else signal sqlstate '" + ELSEWHERE
+                + "'; end if");
     }
 
     /** The first result has the epoch that a fence has found, or else the number of rows that an update has changed. */
