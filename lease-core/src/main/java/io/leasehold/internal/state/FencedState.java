@@ -107,7 +107,7 @@ public final class FencedState extends TransactionalState {
         UnaryOperator<Map<String, String>> update = before -> {
             committer.requireNotReplaced();
             Map<String, String> after = change.appliedTo(before);
-            sizeLimit.checkCommonLimit(before, after);
+            sizeLimit.applyCommonLimit(before, after, true);
             return after;
         };
         try {

@@ -259,9 +259,10 @@ final class GroupCommitter {
             writeObserved(before -> {
                 Map<String, String> next = new HashMap<>(before);
                 batch.forEach(commit -> commit.change.applyTo(next));
-                if (batch.stream().allMatch(commit -> commit.change.kind() == StateChange.Kind.COMMIT)) {
-                    sizeLimit.checkCommonLimit(before, next);
-                }
+                sizeLimit.applyCommonLimit(
+                        before,
+                        next,
+                        batch.stream().allMatch(commit -> commit.change.kind() == StateChange.Kind.COMMIT));
                 return next;
             });
         } catch (StateFenceException e) {

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The store's limit counts all entries. A state that already exceeds it may change, but not grow.
  *
  * <p>The common limit keeps a state within a small heap on every store. It counts only the application's entries, so
- * that a full state can still be paused. It doesn't apply to a state that already exceeds it, whose work has to go on,
- * nor to an import, which may be the only copy of such a state.
+ * that a full state can still be paused. It doesn't apply to an import, which may be the only copy of a larger
+ * state. A state that exceeds it is exempt for good, because its work has to go on, also after a clean-up.
  */
 final class StateSizeLimit {
     static final int MAX_KEYS = 100_000;
     static final long MAX_BYTES = 16L * 1024 * 1024;
+
+    static final String EXEMPT = ReservedEntries.PREFIX + "large";
 
     /** The longest JSON escape of a character, and also the punctuation of an entry. */
     private static final int MOST_BYTES = 6;
@@ -57,27 +59,31 @@ final class StateSizeLimit {
         if (bytes > limit && bytes > Json.sizeOfEntries(before)) {
             throw refused(bytes + " bytes, and its store holds at most " + limit);
         }
-        if (change.kind() == StateChange.Kind.COMMIT) {
-            checkCommonLimit(before, after);
-        }
+        applyCommonLimit(before, after, change.kind() == StateChange.Kind.COMMIT);
     }
 
     /**
      * Also to be called for the write itself. Concurrent commits could otherwise pass the limit together, and it would
      * never apply again.
+     *
+     * @param after receives the exemption if the state is already larger
      */
-    void checkCommonLimit(Map<String, String> before, Map<String, String> after) {
-        if (after.size() <= MAX_KEYS && upperBound(after) < MAX_BYTES) {
+    void applyCommonLimit(Map<String, String> before, Map<String, String> after, boolean mayRefuse) {
+        if (before.containsKey(EXEMPT) || excessOf(before) != null) {
+            after.put(EXEMPT, "");
             return;
         }
-        String excess = excessOf(after);
-        if (excess != null && excessOf(before) == null) {
+        String excess = mayRefuse ? excessOf(after) : null;
+        if (excess != null) {
             throw refused(excess);
         }
     }
 
     /** Returns null if the application's entries are within the common limit. Doesn't copy them. */
     private static @Nullable String excessOf(Map<String, String> all) {
+        if (all.size() <= MAX_KEYS && upperBound(all) < MAX_BYTES) {
+            return null;
+        }
         Map<String, String> reserved = all.entrySet().stream()
                 .filter(entry -> ReservedEntries.isReserved(entry.getKey()))
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));

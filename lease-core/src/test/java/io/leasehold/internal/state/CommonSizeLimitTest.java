@@ -27,9 +27,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every store has the common limit. The one in memory has no other. */
 @NullMarked
@@ -127,6 +127,20 @@ class CommonSizeLimitTest {
 
     @ParameterizedTest
     @EnumSource
+    void aStateThatWasLargerGrowsAgainAfterACleanUp(Limit limit) {
+        Map<String, String> large = limit.withRoomFor(-1);
+        FencedState state = lead();
+        state.session.write(large);
+        state.commit(Map.of(), large.keySet());
+
+        assertThat(state.entries()).isEmpty();
+        assertThat(memory.snapshot()).containsOnlyKeys(StateSizeLimit.EXEMPT);
+        state.commit(large);
+        assertThat(state.entries().size()).isEqualTo(large.size());
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void theExportOfALargerStateCanBeImported(Limit limit) {
         FencedState unused = lead();
         Map<String, String> exported = limit.withRoomFor(-1);
@@ -136,16 +150,19 @@ class CommonSizeLimitTest {
         assertThat(memory.snapshot().equals(exported)).isTrue();
     }
 
-    @Test
-    void neitherACopyNorTheCheckpointOfCommittedRowsIsRefused() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void neitherACopyNorTheCheckpointOfCommittedRowsIsRefused(boolean isCopy) {
         FencedState state = lead();
         state.commit(Limit.KEYS.withRoomFor(0));
 
-        state.commitAfterTransaction(Map.of("b", "1"), Set.of());
-        state.remove("b");
-        state.commitCopy(Map.of("c", "1"), Set.of());
+        if (isCopy) {
+            state.commitCopy(Map.of("b", "1"), Set.of());
+        } else {
+            state.commitAfterTransaction(Map.of("b", "1"), Set.of());
+        }
 
-        assertThat(state.get("c")).contains("1");
+        assertThat(state.get("b")).contains("1");
     }
 
     private final class OvertakenStore implements StateStore {
