@@ -12,12 +12,12 @@ import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.internal.container.ContainerGroup;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,8 +63,9 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
         leases.get().forEach(lifecycle -> {
             String name = lifecycle.lease().settings().name();
             MeterGroup<LeaderLease> meters = group(registry, name, lifecycle.lease());
-            bindLease(meters, ManagedLease.ACCESSOR.get(lifecycle));
-            bindListeners(group(registry, name, lifecycle));
+            ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
+            bindLease(meters, managed);
+            bindListeners(group(registry, name, managed.group()));
             bindCounts(meters);
             bindRenewals(meters);
         });
@@ -73,7 +74,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
     @Override
     public void close() {
         problems.forEach(ProblemGauges::close);
-        groups.forEach(MeterGroup::remove);
+        MeterGroup.remove(groups);
     }
 
     private void bind(Partitions partitions, MeterRegistry registry) {
@@ -136,35 +137,35 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                 lease -> lease.status().unverifiedStreak());
     }
 
-    private static void bindListeners(MeterGroup<LeaderLifecycle> meters) {
+    private static void bindListeners(MeterGroup<ContainerGroup> meters) {
         meters.gauge(
                 "lease.listeners.running",
                 "Listener containers that run",
-                lifecycle -> lifecycle.listeners().running().size());
+                group -> group.running().size());
         meters.gauge(
                 "lease.listeners.stopped",
                 "Listener containers that do not run",
-                lifecycle -> lifecycle.listeners().stopped().size());
+                group -> group.stopped().size());
         meters.gauge(
                 "lease.listeners.stop.unconfirmed",
                 "1 while listeners have not stopped in time, else 0",
-                lifecycle -> lifecycle.listeners().stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
+                group -> group.stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
         meters.gauge(
                 "lease.messages.in.flight",
                 "Messages being handled, and calls of @LeaderOnly methods in progress",
-                lifecycle -> lifecycle.listeners().inFlight());
+                ContainerGroup::inFlight);
         meters.counter(
                 "lease.messages.refused",
                 "Messages not handled because this process did not hold the lease",
-                lifecycle -> lifecycle.listeners().refusedMessages());
+                ContainerGroup::refusedMessages);
         meters.counter(
                 "lease.calls.skipped",
                 "Calls of @LeaderOnly methods skipped because this process did not lead, or the job was running",
-                lifecycle -> lifecycle.listeners().skippedCalls());
+                group -> group.counts().skippedCalls());
         meters.counter(
                 "lease.listeners.start.failures",
                 "Failed attempts to start the listeners",
-                lifecycle -> lifecycle.listeners().startFailures());
+                ContainerGroup::startFailures);
     }
 
     private static void bindRenewals(MeterGroup<LeaderLease> meters) {
@@ -229,7 +230,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
     }
 
     private <S> MeterGroup<S> group(MeterRegistry registry, String lease, S source) {
-        MeterGroup<S> group = new MeterGroup<>(registry, Tags.of("name", lease), source, Optional::empty);
+        MeterGroup<S> group = new MeterGroup<>(registry, Tags.of("name", lease), source);
         groups.add(group);
         return group;
     }

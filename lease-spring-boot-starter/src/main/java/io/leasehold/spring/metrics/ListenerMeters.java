@@ -3,18 +3,13 @@ package io.leasehold.spring.metrics;
 import io.leasehold.spring.internal.work.MessageCounts;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import java.util.Optional;
 
 /** Defines the meters of a listener. */
 final class ListenerMeters {
     private ListenerMeters() {}
 
-    static Tags tags(String lease, String listener) {
-        return Tags.of("name", lease, "listener", listener);
-    }
-
     static MeterGroup<MessageCounts> register(MeterRegistry registry, Tags tags, MessageCounts counts) {
-        MeterGroup<MessageCounts> meters = new MeterGroup<>(registry, tags, counts, () -> Optional.of(counts));
+        MeterGroup<MessageCounts> meters = new MeterGroup<>(registry, tags, counts);
         meters.counter(
                 "lease.messages.handled",
                 "Messages or batches for which the listener returned normally",

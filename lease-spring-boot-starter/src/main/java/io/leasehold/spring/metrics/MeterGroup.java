@@ -8,10 +8,15 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -29,11 +34,16 @@ final class MeterGroup<S> {
     private final MeterRegistry registry;
     private final Tags tags;
     private final Supplier<Optional<S>> source;
-    /** Compares by identity, because another context's meter of the same name is equal. */
-    private final Set<Meter> meters = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+    private final List<Meter> meters = new CopyOnWriteArrayList<>();
 
     private volatile S last;
 
+    /** For an object whose methods return current values. */
+    MeterGroup(MeterRegistry registry, Tags tags, S live) {
+        this(registry, tags, live, Optional::empty);
+    }
+
+    /** @param source called for each value of each meter, so its cost must not depend on other work */
     MeterGroup(MeterRegistry registry, Tags tags, S first, Supplier<Optional<S>> source) {
         this.registry = registry;
         this.tags = tags;
@@ -109,7 +119,17 @@ final class MeterGroup<S> {
         return status;
     }
 
-    void remove() {
-        registry.getMeters().stream().filter(meters::contains).forEach(registry::remove);
+    /** Lists the meters of each registry only once, because that copies them all. */
+    static void remove(Collection<MeterGroup<?>> groups) {
+        Map<MeterRegistry, Set<Meter>> own = new HashMap<>();
+        groups.forEach(group ->
+                own.computeIfAbsent(group.registry, first -> identitySet()).addAll(group.meters));
+        own.forEach((registry, meters) ->
+                registry.getMeters().stream().filter(meters::contains).forEach(registry::remove));
+    }
+
+    /** Another context's meter of the same name is equal, and has to stay. */
+    private static Set<Meter> identitySet() {
+        return Collections.newSetFromMap(new IdentityHashMap<>());
     }
 }

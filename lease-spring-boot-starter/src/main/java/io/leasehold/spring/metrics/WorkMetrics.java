@@ -1,9 +1,8 @@
 package io.leasehold.spring.metrics;
 
-import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.container.ManagedLease;
-import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.StreamBean;
 import io.leasehold.spring.internal.stream.Streams;
 import io.leasehold.spring.internal.work.LeaseWork;
 import io.leasehold.spring.internal.work.Pauses;
@@ -13,12 +12,12 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,12 +60,25 @@ final class WorkMetrics implements MeterBinder, AutoCloseable {
         bindings.forEach(Binding::clear);
     }
 
+    /** The owner of a group of meters. The tag tells its kind. */
+    private record Subject(String lease, String tag, String name) {
+        Tags tags() {
+            return Tags.of("name", lease, tag, name);
+        }
+    }
+
+    private interface Registration {
+        /** Returns null if the subject has just disappeared. */
+        @Nullable
+        MeterGroup<?> register(Tags tags);
+    }
+
     /** The meters in one registry. */
     private final class Binding {
         private final MeterRegistry registry;
         private final List<LeaderLifecycle> lifecycles;
         private final List<Streams> sources;
-        private final Map<Tags, MeterGroup<?>> groups = new HashMap<>();
+        private final Map<Subject, MeterGroup<?>> groups = new HashMap<>();
 
         Binding(MeterRegistry registry, List<LeaderLifecycle> lifecycles, List<Streams> sources) {
             this.registry = registry;
@@ -90,33 +102,41 @@ final class WorkMetrics implements MeterBinder, AutoCloseable {
             reconcile(Map.of());
         }
 
-        private Map<Tags, Supplier<MeterGroup<?>>> wanted() {
-            Map<Tags, Supplier<MeterGroup<?>>> wanted = new HashMap<>();
+        /** Needs only names, because it runs each second and rarely finds a change. */
+        private Map<Subject, Registration> wanted() {
+            Map<Subject, Registration> wanted = new HashMap<>();
             for (LeaderLifecycle lifecycle : lifecycles) {
-                for (JobStatus job : lifecycle.jobs()) {
-                    wanted.put(JobMeters.tags(lifecycle, job), () -> JobMeters.register(registry, lifecycle, job));
+                ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
+                LeaseWork work = managed.work();
+                // The tag isn't "job", because Prometheus uses that label for the scrape target.
+                for (String job : work.jobs().controls().keySet()) {
+                    wanted.put(
+                            new Subject(work.name(), "task", job),
+                            tags -> JobMeters.register(registry, tags, managed, job));
                 }
-                LeaseWork work = ManagedLease.ACCESSOR.get(lifecycle).work();
-                work.counts().messageCounts().forEach((listener, counts) -> {
-                    Tags tags = ListenerMeters.tags(work.name(), listener);
-                    wanted.put(tags, () -> ListenerMeters.register(registry, tags, counts));
-                });
-                for (String name :
-                        ManagedLease.ACCESSOR.get(lifecycle).operations().names()) {
-                    Tags tags = Tags.of("name", work.name(), "work", name);
-                    wanted.put(tags, () -> registerPause(tags, work.admission().pauses(), name));
+                work.counts()
+                        .messageCounts()
+                        .forEach((listener, counts) -> wanted.put(
+                                new Subject(work.name(), "listener", listener),
+                                tags -> ListenerMeters.register(registry, tags, counts)));
+                for (String name : managed.operations().names()) {
+                    wanted.put(
+                            new Subject(work.name(), "work", name),
+                            tags -> registerPause(tags, work.admission().pauses(), name));
                 }
             }
             for (Streams source : sources) {
-                for (StreamStatus stream : source.status()) {
-                    wanted.put(StreamMeters.tags(stream), () -> StreamMeters.register(registry, source, stream));
+                for (StreamBean stream : source.all()) {
+                    wanted.put(
+                            new Subject(stream.leaseName(), "stream", stream.name()),
+                            tags -> StreamMeters.register(registry, tags, stream));
                 }
             }
             return wanted;
         }
 
         private MeterGroup<String> registerPause(Tags tags, Pauses pauses, String name) {
-            MeterGroup<String> meters = new MeterGroup<>(registry, tags, name, Optional::empty);
+            MeterGroup<String> meters = new MeterGroup<>(registry, tags, name);
             meters.duration(
                     "lease.paused",
                     "How long the work has been paused; 0 if it isn't, and on a standby",
@@ -124,14 +144,14 @@ final class WorkMetrics implements MeterBinder, AutoCloseable {
             return meters;
         }
 
-        private void reconcile(Map<Tags, Supplier<MeterGroup<?>>> wanted) {
-            groups.forEach((tags, group) -> {
-                if (!wanted.containsKey(tags)) {
-                    group.remove();
-                }
-            });
+        private void reconcile(Map<Subject, Registration> wanted) {
+            MeterGroup.remove(groups.entrySet().stream()
+                    .filter(group -> !wanted.containsKey(group.getKey()))
+                    .<MeterGroup<?>>map(Map.Entry::getValue)
+                    .toList());
             groups.keySet().retainAll(wanted.keySet());
-            wanted.forEach((tags, register) -> groups.computeIfAbsent(tags, absent -> register.get()));
+            wanted.forEach(
+                    (subject, meters) -> groups.computeIfAbsent(subject, absent -> meters.register(subject.tags())));
         }
     }
 }

@@ -134,7 +134,7 @@ final class ManagedContainer {
     boolean isHealthy() {
         return isRunning()
                 && streak.failure() == null
-                && stream().allMatch(stream -> stream.status().failure() == null);
+                && stream().allMatch(stream -> stream.bean().failure() == null);
     }
 
     int inFlight() {

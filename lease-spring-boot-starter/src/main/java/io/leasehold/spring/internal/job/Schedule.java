@@ -35,12 +35,21 @@ sealed interface Schedule {
      * A cron expression. The zone applies unless the trigger has its own.
      *
      * @param wallClock replaces the trigger's times; null to follow the trigger
+     * @param text the value of {@link #toString()}, which each status of the job has
      */
-    record Cron(CronTrigger trigger, ZoneId zone, @Nullable WallClockTimes wallClock) implements Schedule {
+    record Cron(CronTrigger trigger, ZoneId zone, @Nullable WallClockTimes wallClock, String text) implements Schedule {
         private static final Instant REFERENCE = Instant.parse("2001-01-01T00:00:00Z");
 
         Cron(CronTrigger trigger, ZoneId zone) {
             this(trigger, zone, null);
+        }
+
+        Cron(CronTrigger trigger, ZoneId zone, @Nullable WallClockTimes wallClock) {
+            this(
+                    trigger,
+                    zone,
+                    wallClock,
+                    "cron " + trigger.getExpression().strip().replaceAll("\\s+", " "));
         }
 
         @Override
@@ -89,7 +98,7 @@ sealed interface Schedule {
 
         @Override
         public String toString() {
-            return "cron " + trigger.getExpression().strip().replaceAll("\\s+", " ");
+            return text;
         }
     }
 

@@ -13,8 +13,11 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** One {@link LeaderStream} bean, its current runners and its counts. Thread-safe. */
-final class StreamBean {
+/**
+ * One {@link LeaderStream} bean, its current runners and its counts. Each component of {@link StreamStatus} has a method, so
+ * that a meter computes only its own value. Thread-safe.
+ */
+public final class StreamBean {
     static final String KEY_PREFIX = "stream.";
 
     /**
@@ -76,23 +79,59 @@ final class StreamBean {
         return setup.runtime().nowNs();
     }
 
+    public String name() {
+        return name;
+    }
+
+    public String leaseName() {
+        return lease.name();
+    }
+
+    public int readings() {
+        return (int) runners.stream().filter(StreamRunner::isReading).count();
+    }
+
+    public long handled() {
+        return handled.sum();
+    }
+
+    public long reconnects() {
+        return reconnects.sum();
+    }
+
+    public long failures() {
+        return failures.sum();
+    }
+
+    public long forgottenPositions() {
+        return forgottenPositions.sum();
+    }
+
+    public @Nullable Duration silence() {
+        return runners.stream()
+                .map(StreamRunner::silence)
+                .max(Comparator.<Duration>naturalOrder())
+                .orElse(null);
+    }
+
+    public @Nullable String failure() {
+        return runners.stream()
+                .map(StreamRunner::failure)
+                .filter(Objects::nonNull)
+                .min(Comparator.<String>naturalOrder())
+                .orElse(null);
+    }
+
     StreamStatus status() {
         return new StreamStatus(
-                lease.name(),
+                leaseName(),
                 name,
-                (int) runners.stream().filter(StreamRunner::isReading).count(),
-                handled.sum(),
-                reconnects.sum(),
-                failures.sum(),
-                forgottenPositions.sum(),
-                runners.stream()
-                        .map(StreamRunner::silence)
-                        .max(Comparator.<Duration>naturalOrder())
-                        .orElse(null),
-                runners.stream()
-                        .map(StreamRunner::failure)
-                        .filter(Objects::nonNull)
-                        .min(Comparator.<String>naturalOrder())
-                        .orElse(null));
+                readings(),
+                handled(),
+                reconnects(),
+                failures(),
+                forgottenPositions(),
+                silence(),
+                failure());
     }
 }

@@ -29,8 +29,8 @@ public final class StreamLifecycle implements SmartLifecycle {
         return container;
     }
 
-    public StreamStatus status() {
-        return bean.status();
+    public StreamBean bean() {
+        return bean;
     }
 
     public boolean hangs() {

@@ -30,6 +30,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.util.function.SingletonSupplier;
 
 /** The {@link LeaderStream} beans of an application context. It has none until all singletons exist. Thread-safe. */
 public final class Streams
@@ -40,6 +41,9 @@ public final class Streams
 
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<List<StreamLease>> leases;
+    /** Spring doesn't cache a lookup that creates no bean, and each term of each lease needs the result. */
+    private final Supplier<List<String>> leaseBeans;
+
     private final Set<String> partitioned = ConcurrentHashMap.newKeySet();
 
     private final LeaseRuntime runtime;
@@ -53,6 +57,8 @@ public final class Streams
         this.beans = beans;
         this.leases = leases;
         this.runtime = runtime;
+        this.leaseBeans =
+                SingletonSupplier.of(() -> List.of(beans.getBeanNamesForType(LeaderLease.class, false, false)));
     }
 
     /** Also called by the container registry, which may run first. */
@@ -124,7 +130,7 @@ public final class Streams
     @Override
     public void onApplicationEvent(PayloadApplicationEvent<LeadershipAcquired> event) {
         String name = event.getPayload().name();
-        for (String bean : beans.getBeanNamesForType(LeaderLease.class, false, false)) {
+        for (String bean : leaseBeans.get()) {
             if (beans.getSingleton(bean) instanceof LeaderLease lease
                     && lease.keepsState()
                     && lease.settings().name().equals(name)) {
@@ -159,6 +165,10 @@ public final class Streams
 
     private static Set<String> namesOf(List<StreamBean> streams) {
         return streams.stream().map(stream -> stream.name).collect(Collectors.toSet());
+    }
+
+    public List<StreamBean> all() {
+        return streams;
     }
 
     /** Needs no I/O. */

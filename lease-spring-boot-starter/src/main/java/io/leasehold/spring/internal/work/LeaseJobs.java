@@ -6,8 +6,10 @@ import io.leasehold.spring.JobRun;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -126,9 +128,9 @@ public final class LeaseJobs {
         return List.copyOf(jobs.keySet());
     }
 
-    /** The jobs that are scheduled, by name. */
+    /** The jobs that are scheduled, in the order of their names. */
     public Map<String, Control> controls() {
-        Map<String, Control> controls = new TreeMap<>();
+        Map<String, Control> controls = new LinkedHashMap<>();
         jobs.forEach((name, job) -> {
             Control control = job.control();
             if (control != null && !job.isCancelled()) {
@@ -213,9 +215,15 @@ public final class LeaseJobs {
 
     /** Takes no lock, because the start of a term may be writing to the state. */
     public List<JobStatus> status() {
-        return jobs.values().stream()
-                .filter(job -> !job.isCancelled())
-                .flatMap(job -> Stream.ofNullable(job.status()))
-                .toList();
+        return jobs.values().stream().flatMap(job -> statusOf(job).stream()).toList();
+    }
+
+    /** Empty unless a job of this name is scheduled. Asks no other job. */
+    public Optional<JobStatus> statusOf(String name) {
+        return statusOf(jobs.get(name));
+    }
+
+    private static Optional<JobStatus> statusOf(@Nullable Entry job) {
+        return job == null || job.isCancelled() ? Optional.empty() : Optional.ofNullable(job.status());
     }
 }
