@@ -8,6 +8,7 @@ import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.state.LeaderState;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -37,6 +38,8 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
 
     private final Environment environment;
     private final ConfigurableListableBeanFactory beans;
+    /** The beans of each type at its first lookup. Later ones belong to other leases, and would slow each further lookup. */
+    private final Map<Class<?>, String[]> declared = new HashMap<>();
 
     LeasesRegistrar(Environment environment, BeanFactory beans) {
         this.environment = environment;
@@ -141,7 +144,8 @@ final class LeasesRegistrar implements ImportBeanDefinitionRegistrar {
 
         /** Refers to the application's bean of that type, or to the primary one of several. Null if there is none. */
         private @Nullable RuntimeBeanReference applicationBean(Class<?> type) {
-            List<String> found = Stream.of(beans.getBeanNamesForType(type, true, false))
+            List<String> found = Stream.of(
+                            declared.computeIfAbsent(type, first -> beans.getBeanNamesForType(type, true, false)))
                     .filter(bean -> only || BeanFactoryAnnotationUtils.isQualifierMatch(key()::equals, bean, beans))
                     .toList();
             if (found.size() > 1) {
