@@ -33,7 +33,7 @@ public record PartitionProblem(int partition, Kind kind, String description) {
         /** The application has called {@link Partition#giveUp}. The partition goes to another instance if one accepts it. */
         WORK_FAILS,
         /**
-         * An action of {@link Partitions#forEach} has thrown three times in a row. The partition stays. The problem ends when
+         * An action of {@link Partitions#forEach} has thrown three times in a row. That moves no partition. The problem ends when
          * an action of that name succeeds on the partition, or hasn't run for 120 ttls.
          */
         ACTION_FAILS

@@ -56,11 +56,27 @@ class FailingActionsTest {
         assertThat(partitions.problems()).singleElement().satisfies(problem -> {
             assertThat(problem.partition()).isEqualTo(3);
             assertThat(problem.kind()).isEqualTo(PartitionProblem.Kind.ACTION_FAILS);
-            assertThat(problem.description())
-                    .contains("'read'", "IllegalStateException")
-                    .doesNotContain("secret");
+            assertThat(problem.description()).contains("IllegalStateException").doesNotContain("secret", "read");
         });
         assertThat(partitions.held()).isEqualTo(held);
+    }
+
+    @Test
+    void aNewInstanceStillGetsItsShare() {
+        try (MemoryCluster other = new MemoryCluster()) {
+            Partitions failing = other.start();
+            MemoryCluster.awaitHeld(failing, MemoryCluster.COUNT);
+            for (int run = 0; run < 3; run++) {
+                failing.forEach("send", Runnable::run, partition -> {
+                    throw new IllegalStateException();
+                });
+            }
+            assertThat(failing.problems()).hasSize(MemoryCluster.COUNT);
+
+            MemoryCluster.awaitHeld(other.start(), MemoryCluster.COUNT / 2);
+
+            assertThat(failing.problems()).hasSize(MemoryCluster.COUNT / 2);
+        }
     }
 
     @Test

@@ -118,8 +118,8 @@ class OutagePageTest {
             assertThatThrownBy(read::run).isInstanceOf(BadSqlGrammarException.class);
             assertThatThrownBy(read::run).isInstanceOf(BadSqlGrammarException.class);
             assertThat(browser.poll())
-                    .contains("Partitions 0, 1: action fails", "<b>read", "SQLSyntaxErrorException")
-                    .doesNotContainIgnoringCase("readings");
+                    .contains("Partitions 0, 1: action fails", "SQLSyntaxErrorException")
+                    .doesNotContainIgnoringCase("readings", "<b>read");
             picture("actions");
 
             application.jdbc().execute("create table readings (id int)");

@@ -112,7 +112,7 @@ public final class TransferPlanner {
         if (self.refuses(partition.number())) {
             return Rank.REFUSED;
         }
-        if (partition.isEnding() || partition.problem() != null) {
+        if (partition.isEnding() || partition.obstacle() != null) {
             return Rank.UNMOVABLE;
         }
         if (partition.is(Stage.NEW) || partition.is(Stage.QUEUED) || partition.is(Stage.OPENING)) {

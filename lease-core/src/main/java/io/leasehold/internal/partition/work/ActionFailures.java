@@ -7,8 +7,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consecutive failures of the actions on one partition, by their names. They are only reported: the partition stays, because
- * its other actions may be healthy. Thread-safe.
+ * The consecutive failures of the actions on one partition, by their names. They are only reported, and don't affect where
+ * the partition runs, because its other actions may be healthy. Thread-safe.
  */
 final class ActionFailures {
     /** An application may never run an action again, so its streak is reported only for this long after the last failure. */
@@ -41,12 +41,12 @@ final class ActionFailures {
         }
     }
 
-    /** Describes the first action that keeps failing; null if none does. */
+    /** Describes the first action that keeps failing; null if none does. Omits its name, which may contain a secret. */
     synchronized @Nullable String description() {
-        return streaks.entrySet().stream()
-                .filter(entry -> entry.getValue().failures == StartFailures.ATTEMPTS && isRecent(entry.getValue()))
+        return streaks.values().stream()
+                .filter(streak -> streak.failures == StartFailures.ATTEMPTS && isRecent(streak))
                 .findFirst()
-                .map(entry -> "The action '" + entry.getKey() + "' of forEach keeps failing. " + entry.getValue().cause)
+                .map(streak -> "An action of forEach keeps failing. " + streak.cause)
                 .orElse(null);
     }
 
