@@ -62,6 +62,7 @@ final class LeaseEndpoint {
     private final @Nullable Streams streams;
     private final LeaseRuntime runtime;
     private final Environment environment;
+    private final Instant started;
     private final String host = HolderIds.hostName();
 
     LeaseEndpoint(
@@ -77,18 +78,23 @@ final class LeaseEndpoint {
         this.streams = streams;
         this.runtime = runtime;
         this.environment = environment;
+        this.started = runtime.now();
     }
 
     /**
      * All leases as this instance sees them.
      *
      * @param now this instance's current time, as a reference for the other timestamps
-     * @param address this instance's host name and the actuator's port, by which the page recognizes a restart; null
-     *     without an embedded web server
+     * @param address this instance's host name and the actuator's port; null without an embedded web server
+     * @param started when the application began to start. With the address, it lets the page recognize a restart
      * @param partitioned the partitioned leases, by name
      */
     record Leases(
-            Instant now, @Nullable String address, List<LeaseView> leases, Map<String, PartitionsView> partitioned) {}
+            Instant now,
+            @Nullable String address,
+            Instant started,
+            List<LeaseView> leases,
+            Map<String, PartitionsView> partitioned) {}
 
     @ReadOperation
     Leases read() {
@@ -98,6 +104,7 @@ final class LeaseEndpoint {
         return new Leases(
                 now,
                 port == null ? null : host + ":" + port,
+                started,
                 lifecycles.stream()
                         .map(lifecycle -> LeaseView.of(lifecycle, instances, all, now))
                         .toList(),

@@ -19,14 +19,11 @@ const keptPartitions = new Map();
 /** Behind a load balancer, one instance that is down fails only some of the polls. */
 const pollsBeforeError = 3;
 
-/** By lease and address of an instance: the holder id that last answered there. */
-const lastHolders = new Map();
+/** By lease and address of an instance: the holder id that last answered there, and when. */
+const lastAnswers = new Map();
 
 /** The holder ids at whose address another process answers now. */
 const replaced = new Set();
-
-/** The addresses that several running instances report, as containers with one host name do. */
-const sharedAddresses = new Set();
 
 /** Creates an element with the given children. Strings become text nodes, and are never parsed as HTML. */
 function el(tag, className, ...content) {
@@ -107,14 +104,17 @@ function replacesShares(next, shown) {
   return isStale(shown) || knowsShares(next) && !(knowsShares(shown) && shown.holder in next.instances);
 }
 
-/** Recognizes a restart. The page's own address says nothing about that, because it may be a load balancer. */
-function trackAddress({kind, name, address, holder}) {
-  if (replaced.delete(holder)) sharedAddresses.add(address);
-  if (!address || sharedAddresses.has(address)) return;
+/**
+ * Recognizes a restart. The page's own address says nothing about that, because it may be a load balancer. Containers can
+ * share a host name and a port, so only a process that started after the other's last answer replaces it.
+ */
+function trackAddress({kind, name, address, holder, started, now}) {
+  replaced.delete(holder);
+  if (!address) return;
   const key = `${address} ${kind} ${name}`;
-  const before = lastHolders.get(key);
-  if (before && before !== holder) replaced.add(before);
-  lastHolders.set(key, holder);
+  const before = lastAnswers.get(key);
+  if (before && before.holder !== holder && started > before.now) replaced.add(before.holder);
+  lastAnswers.set(key, {holder, now});
 }
 
 /** Adds the answers of one response, and forgets the instances and leases that no longer appear. */
@@ -134,12 +134,12 @@ function keep(kept, answers, replaces) {
   }
 }
 
-function receive({now, address, leases, partitioned}) {
+function receive({now, address, started, leases, partitioned}) {
   // After the page's address was silent, other processes may be behind it.
   if (failedPolls >= pollsBeforeError) [keptLeases, keptPartitions].forEach(kept => kept.clear());
-  const origin = {now: Date.parse(now), receivedAt: Date.now(), address};
+  const origin = {now: Date.parse(now), started: Date.parse(started), receivedAt: Date.now(), address};
   keep(keptLeases, leases.map(lease => ({...lease, ...origin, kind: 'lease', holder: lease.instance.holder})), replacesLease);
-  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({...view, ...origin, kind: 'partitions', name})), replacesShares);
+  keep(keptPartitions, Object.entries(partitioned).map(([name, view]) => ({known: !view.failure && Boolean(view.holder), ...view, ...origin, kind: 'partitions', name})), replacesShares);
 }
 
 const isPaused = ({pauses}, name) => Object.hasOwn(pauses, '*') || Object.hasOwn(pauses, name);

@@ -358,10 +358,25 @@ class BalancedPageTest {
     @Test
     void instancesThatReportTheSameAddressAreNotTakenForRestarts() {
         edit(json -> ((ObjectNode) json).put("address", "localhost:8080"));
-        open(first, second, third);
+        open(first);
+        browser.awaitSteady(page -> page.contains("host-1 leads"));
+
+        balancer.ports = List.of(second.port());
 
         browser.awaitSteady(
                 page -> page.contains("host-1 leads", "host-2 leads").doesNotContain("another process"));
+    }
+
+    @Test
+    void theAnswerOfTheLastReleaseShowsTheOwnersOfPartitions() {
+        edit(json -> {
+            ((ObjectNode) json).remove(List.of("address", "started"));
+            json.get("partitioned").forEach(view -> ((ObjectNode) view).remove("known"));
+            json.get("leases").forEach(lease -> ((ObjectNode) lease).remove("pausing"));
+        });
+        open(first);
+
+        browser.awaitSteady(page -> page.contains("host-1 leads", "2 partitions on 2 instances"));
     }
 
     @Test
