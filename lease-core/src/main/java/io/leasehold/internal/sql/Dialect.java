@@ -167,7 +167,7 @@ public abstract class Dialect {
         return "At repeatable read and serializable, this happens if another commit of the lease has changed the state since the"
                 + " transaction began. Checkpoints and the records of jobs are such commits. Repeat the transaction, run it at"
                 + " read committed, or give its work a lease of its own. Work that is in production needs the steps in"
-                + " lease-spring-boot-starter/docs/long-jobs.md for that, or it runs twice and loses its checkpoints.";
+                + " lease-spring-boot-starter/docs/job-recipes.md for that, or it runs twice and loses its checkpoints.";
     }
 
     /** Rolls back to a savepoint. */

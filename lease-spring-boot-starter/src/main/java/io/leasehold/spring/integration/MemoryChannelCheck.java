@@ -136,6 +136,6 @@ final class MemoryChannelCheck implements SetupCheck {
                         + ", on their way to a @LeaderOnly handler. Their source has acknowledged them by then, so a"
                         + " hand-over would lose them.",
                 "Use a DirectChannel there. To handle messages in parallel, raise the concurrency of the source. See"
-                        + " lease-spring-boot-starter/docs/spring-integration.md.");
+                        + " lease-spring-boot-starter/docs/pollers.md.");
     }
 }

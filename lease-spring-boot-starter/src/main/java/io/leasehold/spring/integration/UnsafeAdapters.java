@@ -12,7 +12,7 @@ import org.springframework.integration.support.management.MessageSourceManagemen
 /** Refuses the adapters of Spring Integration that lose messages at a hand-over in a way that no guard can prevent. */
 final class UnsafeAdapters {
     private static final String POLLERS = "lease-spring-boot-starter/docs/pollers.md";
-    private static final String RECIPES = "lease-spring-boot-starter/docs/stream-recipes.md";
+    private static final String RECIPES = "lease-spring-boot-starter/docs/streams.md";
 
     private UnsafeAdapters() {}
 

@@ -57,7 +57,7 @@ final class FailureLog {
                 size,
                 failure,
                 "tries each one alone. The batch isn't split, because the call was slow or a message may be on its last"
-                        + " delivery attempt. See 'Splitting' in lease-spring-boot-starter/docs/pubsub-reference.md");
+                        + " delivery attempt. See 'Splitting' in lease-spring-boot-starter/docs/pubsub.md");
     }
 
     /** If all retries succeed, only this entry shows why the listener is slow. */

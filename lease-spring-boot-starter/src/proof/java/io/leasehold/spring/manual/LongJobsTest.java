@@ -41,7 +41,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Follows long-jobs.md with its own configurations and commands, in rolling updates. The test moves the jobs' clock. */
+/** Follows job-recipes.md with its own configurations and commands, in rolling updates. The test moves the jobs' clock. */
 @NullMarked
 @Tag("servers")
 @ParameterizedClass

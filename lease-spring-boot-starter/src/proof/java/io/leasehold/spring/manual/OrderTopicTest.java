@@ -231,7 +231,7 @@ class OrderTopicTest {
                 run.awaitLog(0, "an event failed with");
                 assertThat(run.log(0)).contains("relation \"unreadable_messages\" does not exist");
                 assertThat(broker.acknowledgements("order-service")).isZero();
-                jdbc.sql(Manual.page("stream-recipes.md").code("sql", "unreadable_messages"))
+                jdbc.sql(Manual.page("streams.md").code("sql", "unreadable_messages"))
                         .update();
 
                 run.assertNothingIsLost();
@@ -274,7 +274,7 @@ class OrderTopicTest {
     void theManualPrintsTheRecipeWithAllImports() throws IOException {
         String source = Files.readString(Path.of("src/proof/java/io/leasehold/spring/manual/OrderTopic.java"));
 
-        assertThat(Manual.page("stream-recipes.md").code("java", "class OrderTopic"))
+        assertThat(Manual.page("streams.md").code("java", "class OrderTopic"))
                 .isEqualTo(source.substring(source.indexOf("import ")));
     }
 

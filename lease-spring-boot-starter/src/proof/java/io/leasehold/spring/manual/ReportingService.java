@@ -24,7 +24,7 @@ import org.springframework.transaction.annotation.Transactional;
 @EnableAutoConfiguration
 @EnableScheduling
 class ReportingService {
-    static final Page RECIPE = Manual.page("long-jobs.md");
+    static final Page RECIPE = Manual.page("job-recipes.md");
     static final String TABLE =
             "create table done (id bigserial, work text, number bigint, at timestamptz default clock_timestamp())";
 

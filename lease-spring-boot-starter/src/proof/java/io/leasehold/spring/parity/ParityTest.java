@@ -65,7 +65,7 @@ class ParityTest {
         theOutcomeIsThatOfPlainSpring(trial);
     }
 
-    /** The section "Differences from plain Spring" in transactions-reference.md lists each of them. */
+    /** The section "Differences from plain Spring" in transactions.md lists each of them. */
     private static Outcome withDocumentedDifferences(Trial trial, Outcome plain) {
         if (trial.shutsDown() && endsTransactionWithCheckedException(trial)) {
             return new Outcome(List.of(), List.of("begun"), REFUSED);

@@ -36,7 +36,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Which failures of a real database the types in pubsub-reference.md cover. The last of four rows fails. */
+/** Which failures of a real database the types in pubsub.md cover. The last of four rows fails. */
 @NullMarked
 @ParameterizedClass
 @EnumSource(names = {"POSTGRESQL", "MYSQL"})

@@ -39,7 +39,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Hibernate's differences from plain Spring and their remedies, as transactions-reference.md lists them. */
+/** Hibernate's differences from plain Spring and their remedies, as transactions.md lists them. */
 @NullMarked
 class JpaDifferencesTest {
     static class Label {

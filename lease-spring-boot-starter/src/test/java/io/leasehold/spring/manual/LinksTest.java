@@ -56,7 +56,7 @@ class LinksTest {
                 "lease-spring-boot-starter/docs/operations.md#skipping-a-bad-event",
                 "lease-spring-boot-starter/docs/operations.md#stepping-down",
                 "lease-spring-boot-starter/docs/partitions.md#when-a-partition-fails",
-                "lease-spring-boot-starter/docs/pubsub-reference.md#splitting",
+                "lease-spring-boot-starter/docs/pubsub.md#splitting",
                 "lease-spring-boot-starter/docs/troubleshooting.md#both-instances-work",
                 "lease-spring-boot-starter/docs/troubleshooting.md#nobody-leads",
                 "lease-spring-boot-starter/docs/troubleshooting.md#the-lease-keeps-changing-hands"

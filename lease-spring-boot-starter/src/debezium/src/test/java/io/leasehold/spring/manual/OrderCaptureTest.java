@@ -286,7 +286,7 @@ class OrderCaptureTest {
     void theManualPrintsTheRecipeWithAllImports() throws IOException {
         String source = Files.readString(Path.of("src/test/java/io/leasehold/spring/manual/OrderCapture.java"));
 
-        assertThat(Files.readString(Path.of("../../docs/stream-recipes.md")))
+        assertThat(Files.readString(Path.of("../../docs/streams.md")))
                 .contains(source.substring(source.indexOf("import ")));
     }
 

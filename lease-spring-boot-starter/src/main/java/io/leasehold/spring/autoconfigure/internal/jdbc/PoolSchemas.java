@@ -26,7 +26,7 @@ import org.springframework.core.env.Environment;
 public final class PoolSchemas implements BeanPostProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(PoolSchemas.class);
     private static final String STEPS =
-            " For a lease in use, first follow \"A pool's schema\" in lease-core/docs/jdbc-reference.md.";
+            " For a lease in use, first follow \"A pool's schema\" in lease-core/docs/jdbc.md.";
 
     /** Adds the default schema to the search path if only that has Leasehold's tables. The parameter lists their names. */
     private static final String KEEP_TABLES = """
