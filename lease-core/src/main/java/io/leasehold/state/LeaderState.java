@@ -22,6 +22,12 @@ import java.util.Set;
  * synchronize their transactions by default. If an outer transaction of another manager is open, the commit waits for
  * that one. A commit that would join a transaction after its end throws an {@link IllegalStateException}.
  *
+ * <p>A commit in a savepoint is written with the outer transaction, unless the savepoint is rolled back. With
+ * {@code REQUIRES_NEW}, it is written with the new transaction. With {@code NOT_SUPPORTED}, or directly in a callback
+ * after a transaction, it is written at once. In such a callback, it throws if Hibernate would discard changed
+ * entities. With another JPA provider or {@code HibernateTransactionManager}, the starter can't detect those, and only
+ * warns.
+ *
  * <ul>
  *   <li>{@link io.leasehold.NotHolderException}: this process doesn't lead, or its term is ending because the state was replaced
  *       or may be out of date. Nothing was written.
@@ -54,6 +60,13 @@ public interface LeaderState {
      * unknown one, because a renamed field would lose its value. Annotate a renamed field with
      * {@code @JsonProperty("<stored name>")}. To drop a stored field and add another, list the dropped one in
      * {@code @JsonIgnoreProperties}.
+     *
+     * <p>The rule for renamed fields also applies with {@code ignoreUnknown = true}, but not to a type with its own
+     * deserializer, builder or {@code @JsonAnySetter}.
+     *
+     * <p>A time can have a space instead of the {@code T}, and can omit its seconds. Its offset can be {@code Z},
+     * {@code UTC}, {@code +01}, {@code +0100} or {@code +01:00}. An {@code Instant} needs an offset, and a
+     * {@code LocalDateTime} must not have one. In a record, a number or a boolean can be in quotes.
      *
      * @param <T> the type of the value
      * @param key any text
@@ -101,6 +114,9 @@ public interface LeaderState {
      * Sets one entry to the text of a value, as {@link #commit(String, String)} does. A record is stored as JSON without
      * type information, an enum as its name, and any other value as its {@code toString()}. A record's field keeps only
      * what its JSON holds, so a {@code Number} can read back as another class.
+     *
+     * <p>The application's Jackson settings and modules don't apply. Annotations do, except {@code @JsonInclude} and
+     * {@code @JsonTypeInfo}. A {@code @JsonFormat} pattern with names, such as a month's, needs a locale.
      *
      * @param key the key
      * @param value a {@code String}, a primitive number, a {@code BigInteger}, a {@code BigDecimal}, a boolean, an

@@ -38,6 +38,24 @@ import java.lang.annotation.Target;
  * for the same scheduled time. Runs with a fixed rate or delay of at least 30 seconds are recorded too, and the next
  * leader continues their schedule.
  *
+ * <p>A cron time during an orderly hand-over is run by the next leader, if its term begins within a ttl of the release.
+ * Without {@code catchUp}, that doesn't apply to a job that is paused, isn't recorded or has ShedLock's
+ * {@code @SchedulerLock}, or to a call that was still in the queue of an {@code @Async} executor.
+ *
+ * <p>Without {@code catchUp}, each instance has its own timer for a fixed rate or delay, and the initial delay applies
+ * after each start. If the instance leads when its timer first fires, the job runs even if the last run was recent. If
+ * the job isn't recorded, each instance runs it when it first leads.
+ *
+ * <p>A record is named after the bean and the method. Further schedules of the method add {@code #2}, {@code #3} and so
+ * on. A removed job keeps its record, so that a rollback works. A new cron job counts from the startup of the first
+ * instance that leads with it. The leader can't tell a renamed job from a new one, so it reports a run as missed,
+ * instead of catching it up, if a removed job with the same schedule has completed it. Times during which the
+ * expression was {@code -} aren't caught up, if an instance with that expression has led. Each instance of a prototype
+ * bean has jobs of its own.
+ *
+ * <p>A task that the application schedules at run time can call an annotated method, if every instance schedules it. It
+ * has no record, and can't be caught up or paused.
+ *
  * <p>A method whose calls can be skipped must return {@code void} or an {@link java.util.Optional}, which is empty for
  * a skipped call. As with every advice of Spring, only calls from outside the bean are skipped. The start fails for a
  * method that Spring can't intercept, that Spring calls only at startup, or that an unannotated {@code @Scheduled}
@@ -46,6 +64,12 @@ import java.lang.annotation.Target;
  * <p>The lease is checked for each attempt of {@code @Retryable}, and after {@code @Async} or {@code @ConcurrencyLimit}
  * has delayed a call. If other advice repeats or delays a call past the end of the term, the call throws
  * {@link io.leasehold.NotHolderException}.
+ *
+ * <p>A hand-over waits for the {@code @Async} calls that the leader's work or an HTTP request has queued. Such calls
+ * can queue further ones, until {@code lease.drain-timeout} has passed and the other work has finished. A queued call
+ * that begins after the term throws. Any other call on another thread is skipped after the term. Its caller is unknown,
+ * so all running work of the lease then counts as incomplete: its messages are refused, and it can't commit
+ * checkpoints. {@link ListenerContainer#partOfWork} makes the caller known.
  *
  * <p>Methods in a child context follow the leases of its parent. Where that is impossible, the child doesn't start.
  *
@@ -71,6 +95,19 @@ public @interface LeaderOnly {
      * retries the run within this time, with a back-off. It doesn't retry other failures. The limit applies when a run
      * is planned, so a busy scheduler or executor can begin the run later.
      *
+     * <p>The back-off doubles from one second to five minutes, and ends when the next run is due. A statement that the
+     * database rejects is no failure of the store. A transaction on another database isn't retried once it has begun,
+     * because it may have committed. If only the record couldn't be written, the leader retries that write instead of
+     * the run.
+     *
+     * <p>An initial delay applies only before the job's very first run. For a one-time job, the limit counts from the
+     * time when the job first became due on a leader. The annotation has to be on that method, which must have no other
+     * schedule.
+     *
+     * <p>If daylight saving time skips a cron job's fixed hour and minute, the run is due when the clocks go forward. A
+     * repeated time is due only once. A field isn't fixed if it begins with {@code *} or {@code 0/}, or is {@code 0-23}
+     * or {@code 0-59}.
+     *
      * <p>With {@code @Async}, a run that is still queued or retrying at the next scheduled time can commit after the
      * later run. If the job is paused or running when the late run begins, that run is reported as missed instead. A
      * hand-over drops a late run. A run that the executor discards is lost without a report. A fixed delay counts from
@@ -90,6 +127,17 @@ public @interface LeaderOnly {
      * database connection, the call returns instead, and the job runs on another thread after the caller's commit. The
      * same happens to any call after a commit, and to a call from a transaction whose snapshot may be older than the
      * last run. Methods without {@code @Scheduled} always run concurrently.
+     *
+     * <p>A run lasts until its transaction has ended, even if that is the caller's. A call that is left to another
+     * thread returns no result and throws none of the job's exceptions. That run has all advice of the method, but none
+     * of the caller's thread-local values. The caller's rollback withdraws it, and a crash loses it.
+     *
+     * <p>A call from another job's transaction waits instead, for up to 45 seconds, and then throws an {@link
+     * IllegalStateException}. It waits for only a second if such calls already take a third of the pool, or if the
+     * transaction may have a snapshot. With a snapshot, the called job can repeat the work of its last run. If two jobs
+     * wait for each other, one call throws. A job that calls itself on another thread and waits for the call has to
+     * wrap the task with {@link ListenerContainer#partOfWork}. If a listener has called the calling job, a call that
+     * gets no turn in time is left to another thread instead of throwing.
      *
      * @return true if the method is safe to run concurrently. A method that continues from a checkpoint isn't safe
      */

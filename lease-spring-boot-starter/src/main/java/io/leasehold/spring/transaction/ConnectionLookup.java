@@ -23,7 +23,15 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Finds the connection on which the thread's transaction can include the state. Needs spring-jdbc. Thread-safe. */
+/**
+ * Finds the connection on which the thread's transaction can include the state. Needs spring-jdbc. Thread-safe.
+ *
+ * <p>A data source may lead to another database or schema for each tenant, so each transaction is checked. A connection
+ * that leads elsewhere isn't fenced. If it looks for the state table in the lease's schema and the table is missing,
+ * the transaction fails. Missing privileges fail a transaction of the lease's own data source, and leave one of another
+ * data source unfenced. The check needs a known database and access to its catalog. Without it, every transaction on
+ * the lease's data source has to reach the table.
+ */
 final class ConnectionLookup {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(30);
 

@@ -19,6 +19,11 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
  * Detects that the database has discarded the rows of one transaction, although its commit would succeed. That happens if the
  * work catches an exception: PostgreSQL aborts a transaction after any failed statement, and MySQL and MariaDB go on with a new
  * one after a deadlock. Used by the transaction's thread.
+ *
+ * <p>On PostgreSQL, it misses an unfenced transaction that uses JTA, a driver other than pgJDBC, or a routing data
+ * source behind a lazy proxy. On MySQL and MariaDB, it misses a deadlock that precedes the watch, as on the
+ * application's own thread or on a connection that a lazy proxy opens for the first statement. An implicit commit makes
+ * a deadlock look like any other caught failure. The transaction then commits, unless it has a checkpoint.
  */
 final class EarlyRollback {
     private static final Logger LOG = LoggerFactory.getLogger(EarlyRollback.class);

@@ -8,6 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Keeps checkpoints behind the rows that an {@link EarlyRollback} has discarded. Work that catches duplicates has to get past
  * them, so a method that has cost a checkpoint gets savepoints from then on. Thread-safe.
+ *
+ * <p>The instance remembers the method until it stops, so the first attempt after a restart or a failover fails again.
+ * Each savepoint before a write holds a lock. If the server has more locks than {@code max_locks_per_transaction} times
+ * {@code max_connections} at the commit, the transaction rolls back, and the method loses its savepoints.
  */
 final class LostRows {
     private final Set<String> methodsWithSavepoints = ConcurrentHashMap.newKeySet();

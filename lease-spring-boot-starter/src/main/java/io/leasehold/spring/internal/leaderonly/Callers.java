@@ -17,6 +17,11 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 /**
  * Tells from the stack whether the return of a call answers an HTTP request, or acknowledges a message that no other instance
  * gets. Any other caller is left alone, because an exception would end a start, a loop or a timer. Thread-safe.
+ *
+ * <p>If a standby's listener makes a call that the check at startup has missed, the call throws, and the container
+ * follows the lease from then on. That needs a single lease, and a container that has run since the start. The check
+ * misses calls through a stored function, an expression or an interface with several beans, and doesn't run in a native
+ * image.
  */
 final class Callers {
     private static final List<String> REQUESTS = List.of(

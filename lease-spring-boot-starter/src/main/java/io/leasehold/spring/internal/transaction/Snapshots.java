@@ -10,7 +10,12 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Tells whether the thread's transaction may read from a snapshot. Needs spring-tx. */
+/**
+ * Tells whether the thread's transaction may read from a snapshot. Needs spring-tx.
+ *
+ * <p>A transaction has none if it uses JDBC or JPA at read committed, or if the called method suspends it. At the
+ * default isolation of MySQL and MariaDB, it has one once it has used a table.
+ */
 public final class Snapshots {
     private Snapshots() {}
 
