@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A scheduled job as this instance sees it. See {@link JobStatus} and {@link Details}.
  *
+ * <p>The field {@code failure} is the class of the last failure's root cause. Unknown values are null.
+ *
  * @param outcome {@code "success"} or {@code "failure"}; null if no last run is known
  * @param overdueSeconds null on a standby
  */

@@ -35,6 +35,16 @@ import org.springframework.util.MimeType;
  * Shows the leases of the application as JSON, and live on a page. With
  * {@code management.endpoint.lease.access=unrestricted} it also lets an operator make this instance step down, and
  * run or pause work. Reading costs no I/O.
+ *
+ * <p>A request's body is one JSON object whose values are strings, numbers or booleans. Status 400 means an invalid
+ * request, 404 an unknown lease or work, 412 an unmet condition, and 413 a body that is too large. Nothing was written
+ * in these cases. Status 409 means that this instance doesn't lead, or was replaced during the write. After such a
+ * replacement and after status 503, the outcome is unknown, so the client should repeat the request.
+ *
+ * <p>The page polls once a second, and keeps the latest answer of each lease's leader. It shows a value as unknown if
+ * the answering instance can't determine it. Its title begins with "Outdated" after three failed polls in a row, or if
+ * a shown answer is older than 15 seconds. It needs only this endpoint's paths, and works under
+ * {@code Content-Security-Policy: default-src 'self'}.
  */
 @WebEndpoint(id = LeaseEndpoint.ID, defaultAccess = Access.READ_ONLY)
 final class LeaseEndpoint {

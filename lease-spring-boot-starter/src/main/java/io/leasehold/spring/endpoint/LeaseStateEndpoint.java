@@ -33,6 +33,12 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
  * Any instance can read the checkpoints of a partition, but only the owner can replace them.
  *
  * <p>The state may be confidential, so access is off until {@code management.endpoint.leasestate.access} grants it.
+ *
+ * <p>Requests and statuses follow the rules of {@link LeaseEndpoint}. A DELETE also needs the content type
+ * {@code application/json}. A body has to fit the store's size limit, whitespace included, and 1/16 of the maximum
+ * heap. Status 409 for a partition can also mean that its work didn't stop within a ttl, or that another replacement is
+ * waiting. Status 503 can also mean that the state would exceed the store's limit, or that the requested checkpoints
+ * are lost. The keys of checkpoints are logged, but posted values aren't.
  */
 @WebEndpoint(id = LeaseStateEndpoint.ID, defaultAccess = Access.NONE)
 final class LeaseStateEndpoint {

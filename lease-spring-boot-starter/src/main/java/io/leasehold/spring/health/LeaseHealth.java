@@ -25,6 +25,13 @@ import java.util.function.Supplier;
  * <p>The status is UNKNOWN if a standby can't read or claim the lease, if a call to the store has been blocked for a
  * ttl, or if this instance isn't in the election. A leader that retries a listener or a stream is also UNKNOWN, because
  * a restart by a probe would only interrupt its other work.
+ *
+ * <p>Failed renewals don't change the status until the leader begins to step down. Meanwhile, the detail
+ * {@code confirmed} is false, and {@code failure} has the cause.
+ *
+ * <p>After a failed commit, the status is UP again when a commit succeeds or the term ends. If the commit failed in a
+ * transaction, the leader's next successful check of its state is enough, because the next transaction may be hours
+ * away. That doesn't apply if transactions have failed both before and after a successful renewal.
  */
 final class LeaseHealth implements Supplier<HealthReport> {
     private final LeaderLease lease;

@@ -24,6 +24,10 @@ import org.springframework.core.env.Environment;
  *
  * <p>The status is DOWN only if an operator has to act. It is UNKNOWN for other problems, for example if a stream fails
  * or this instance can't see the others. A slow or failing action must not take a working application out of its load balancer.
+ *
+ * <p>A lost or damaged state of a member lease makes the status DOWN. A spare instance, which has no partitions because
+ * the others have them all, is UP. For each kind of problem, the detail {@code problems} has the count, the first 50
+ * partitions and up to three descriptions.
  */
 final class PartitionsHealth implements Supplier<HealthReport> {
     private final Partitions partitions;

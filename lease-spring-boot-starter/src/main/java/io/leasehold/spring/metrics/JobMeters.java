@@ -7,7 +7,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import org.jspecify.annotations.Nullable;
 
-/** Defines the meters of a scheduled job. */
+/**
+ * Defines the meters of a scheduled job.
+ *
+ * <p>With {@code catchUp}, only the leader knows the next run. Spring's own timer {@code tasks.scheduled.execution} and
+ * its spans show only the leader's runs. The OpenTelemetry agent also makes a span for each skipped run, named
+ * {@code Standby.skip}.
+ */
 final class JobMeters {
     private JobMeters() {}
 

@@ -41,6 +41,14 @@ import java.util.stream.Stream;
  * the lease, and ends when its own listeners have started. The real gap can be longer: the predecessor's last message
  * may have been earlier, and a renewal is seen up to one poll late. A hand-over isn't measured if the successor never
  * saw the lease change, or if its listeners failed to start.
+ *
+ * <p>The outcome {@code unknown} of {@code lease.commits} also counts a transaction in which the checkpoint couldn't be
+ * written, or the term couldn't be checked. The {@code reason} of {@code lease.transitions} is {@code acquired} or a
+ * {@link SurrenderReason} in lower case.
+ *
+ * <p>{@code lease.partitions.free} includes partitions whose owner has stopped renewing, has crashed or keeps failing
+ * to begin them, but not those whose checkpoints are lost. It can flap on the old instances during a rolling update to
+ * a ttl that is three or more times as long. Each partition keeps a single owner even then.
  */
 final class LeaseMetrics implements MeterBinder, AutoCloseable {
     static final Executor IN_A_SECOND = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Workers.SHARED);

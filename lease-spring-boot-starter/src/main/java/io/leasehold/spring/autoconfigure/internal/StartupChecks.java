@@ -28,6 +28,8 @@ import org.slf4j.LoggerFactory;
  * Checks the stores of one server. A misconfigured store fails the start. A check without a result, such as one that
  * times out, is repeated in the background and before each claim, until it passes. Its lease isn't claimed
  * meanwhile, and its refusals go to {@link LateRefusals}. Thread-safe.
+ *
+ * <p>The stores' checks pass if the server doesn't permit them.
  */
 public final class StartupChecks {
 
