@@ -37,6 +37,10 @@ public interface LeaderStream {
      * long as the source is open. After it has returned or thrown, it is called again with a new reading, after a
      * back-off. Calls for different partitions run concurrently.
      *
+     * <p>At a hand-over, the starter closes the connections of {@link Reading#closeOnStop}, and waits for the running
+     * event. It then interrupts this method, and waits for it for at most half a second. If the method still blocks, it
+     * keeps its thread, but can't handle any more events.
+     *
      * @param reading valid for this call only
      * @throws Exception if the source fails; after {@code lease.start-attempts} failures in a row, another instance may
      *     take over
@@ -74,6 +78,9 @@ public interface LeaderStream {
          *
          * <p>An exception is rethrown and ends this reading, even if the caller catches it. The next reading begins at
          * the last committed position, so the event isn't skipped.
+         *
+         * <p>The transaction manager is the only or primary one, or else the bean {@code transactionManager}. If the
+         * work takes longer than {@code lease.silence-timeout}, the health is DOWN until it returns.
          *
          * @param position where to continue after this work; any text, which is never interpreted. After a failure,
          *     its first line is logged

@@ -29,6 +29,9 @@ import org.springframework.messaging.MessageChannel;
 /**
  * Refuses a channel in memory between a leader's source and its {@code @LeaderOnly} handler. The source acknowledges a message once
  * the channel has it, and the handler can't run after the term.
+ *
+ * <p>The channel is accepted if it has a persistent store, or if the source acknowledges manually, waits for a reply,
+ * or keeps nothing for the next leader.
  */
 final class MemoryChannelCheck implements SetupCheck {
     private final HandlerTracer tracer;

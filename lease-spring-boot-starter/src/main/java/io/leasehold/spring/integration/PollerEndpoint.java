@@ -22,6 +22,13 @@ import org.springframework.messaging.MessagingException;
  * The poller of a source that has no broker to take a message back. While the term holds, an item that a poll has taken goes down
  * its flow, unless it is certain that the next leader gets it. A stop lets a running poll continue only with its source's {@link
  * Backlog}, waits for it and its commit, and gives the rest of the backlog back. Thread-safe.
+ *
+ * <p>For JDBC, JPA, MongoDB, feeds, files and mail, a stop waits up to the drain timeout for a receive, and again for a
+ * commit. For other sources it waits one second. A shutdown interrupts a message that outlasts the drain timeout by a
+ * second.
+ *
+ * <p>A directory's file or a transactional query's rows go to the next leader if they are refused. Neither the error
+ * flow nor a rollback action gets them. For any other source, the error flow gets the refused message.
  */
 final class PollerEndpoint extends InboundEndpoint {
     private static final Logger LOG = LoggerFactory.getLogger(PollerEndpoint.class);

@@ -7,6 +7,10 @@
  *
  * <p>An idle container notices a stop only after its receive timeout, one second by default. A hand-over waits for
  * that.
+ *
+ * <p>The leader restarts a container whose consumers have all used up their back-off. A
+ * {@code DefaultMessageListenerContainer} counts as disconnected while it is recovering, or has none of its cached
+ * consumers.
  */
 @NullMarked
 package io.leasehold.spring.jms;

@@ -9,6 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Limits how long the release of the lease waits for a container that has lost its connection. Its client can take minutes to
  * close or to start again, and all other work of the lease would pause meanwhile. Thread-safe.
+ *
+ * <p>The wait ends once the running messages have finished and had time for their acknowledgements, the stop has lasted
+ * two seconds, and half a ttl has passed since the loss was noticed. The client then closes in the background, and its
+ * messages are refused. A container with unguarded work is awaited in full.
  */
 final class Outage {
     /** Lets an ordinary stop finish, because the container may have reconnected, or may have other sources. */

@@ -24,6 +24,9 @@ import org.springframework.util.ClassUtils;
  * Finds and names the containers of the {@code @LeaderOnly} listeners that have no id. Spring numbers such containers, and a number
  * can belong to another listener after a deployment. The containers keep their ids, so Kafka's consumer groups don't change.
  * Thread-safe.
+ *
+ * <p>Further listener annotations of a method, and its overloads, get the suffix {@code #2} and so on. They are paused
+ * with the first.
  */
 final class UnnamedListeners {
     /** Kafka appends a suffix for each retry topic. */
