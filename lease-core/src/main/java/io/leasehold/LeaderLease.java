@@ -134,6 +134,10 @@ public final class LeaderLease implements AutoCloseable {
      * wait for the ttl too, whichever Leasehold version they run. Use this method if processes or running machines are
      * cloned. Allowed until the lease is started.
      *
+     * <p>Crash detection can declare a live leader dead in two cases. In the first, a cloned machine has another
+     * process with the leader's PID and start time, and that process ends. In the second, the leader's process moves to
+     * another machine or is restored by CRIU within its ttl, and the lease wasn't closed first.
+     *
      * @throws IllegalStateException when the lease is started
      */
     public synchronized void disableCrashDetection() {

@@ -10,6 +10,9 @@ package io.leasehold.spring;
  * such a listener throws, it is retried, and no work begins until it has returned. With several leases, its exception
  * is only logged.
  *
+ * <p>An {@code applicationEventMulticaster} bean of the application hides which listener has failed. The leader then
+ * steps down, and the next term calls all listeners again.
+ *
  * <p>Always followed by one {@link LeadershipLost} with the same epoch before the next event of this type, unless the
  * process ends.
  *

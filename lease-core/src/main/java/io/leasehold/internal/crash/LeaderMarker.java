@@ -31,6 +31,10 @@ import org.slf4j.LoggerFactory;
  * this machine. A leader marker in a memory snapshot stops matching once the leader has renewed twice elsewhere.
  *
  * <p>A missing leader marker only delays a takeover by a ttl, so failures are logged at debug level at most.
+ *
+ * <p>The marker is missing if the leader died before creating it or ran as another user, or if {@code /dev/shm}
+ * isn't a writable {@code tmpfs}. A reboot removes it, and so does systemd's {@code RemoveIPC}, which
+ * {@code DynamicUser} implies.
  */
 final class LeaderMarker {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderMarker.class);

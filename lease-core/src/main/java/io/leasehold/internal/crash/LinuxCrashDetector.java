@@ -18,6 +18,9 @@ import java.util.regex.Pattern;
  * <p>Machines that were restored from one snapshot share the boot id and the namespaces. So a missing process counts as
  * ended only if it was seen running here before, or has left a {@link LeaderMarker}. A process on a clone with the same
  * PID and start time can't be told apart.
+ *
+ * <p>Nothing is detected across containers, because each has its own PID namespace, or if {@code /proc} is mounted with
+ * {@code hidepid}.
  */
 final class LinuxCrashDetector implements CrashDetector {
     private enum Presence {

@@ -10,6 +10,9 @@ import java.util.List;
  * claim the lease. The partitions are only a hint. If they fail, a takeover is slower, but there is never a second
  * leader.
  *
+ * <p>If an instance can't lead one of the leases in its share, another instance takes that lease and keeps it. After a
+ * lease is added or removed, the shares may be uneven until the next restart.
+ *
  * @param leases the leases, in the same order on all instances
  */
 record LeaseSpread(List<LeaderLease> leases) implements Partitions.Handler {

@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * How long the calls of one {@code @LeaderOnly} method may take before they count as hanging. Without a limit in its annotation,
  * a job gets twice the time of its longest recent run, so that a long job isn't reported each night. Thread-safe.
+ *
+ * <p>A restart forgets the runs. While the method runs, a declared limit also applies to the listener or job that
+ * called it.
  */
 public final class CallLimit {
 

@@ -11,6 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The pause begins at the retry delay and doubles. Once {@code lease.start-attempts} have failed, the streak is
  * <em>exhausted</em>: another instance should try. The attempts go on all the same, because there may be none.
+ *
+ * <p>The streak is reset when a container has run for a ttl. For a stream, it is reset when an event moves the
+ * position, or when the stream has been connected for a ttl with an event or a keep-alive and without a failed event. A
+ * new term resets it if another instance or an operator has moved the position, or if the last pause ended more than
+ * 120 ttls ago.
  */
 public final class FailureStreak {
     /** What has failed. It limits the pause. */
