@@ -25,6 +25,8 @@ import org.springframework.test.context.TestPropertySource;
  * <p>In a test, {@link io.leasehold.state.LeaderState#fence()} only checks that the term is still valid. It checks when
  * it is called, and again before the transaction commits. Unlike in production, it needs no transaction on the state's
  * database.
+ *
+ * <p>A pause at a breakpoint still counts towards time limits other than the term.
  */
 @Documented
 @Inherited

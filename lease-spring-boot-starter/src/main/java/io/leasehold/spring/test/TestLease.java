@@ -105,6 +105,8 @@ public final class TestLease {
      * Keeps the scheduler from running this lease's {@code @LeaderOnly} jobs, for the rest of the test. Their scheduled
      * runs are skipped, even with {@code catchUp}. Call this method before {@link #grant()}, because it doesn't stop a
      * run that has begun. Other {@code @Scheduled} methods still run.
+     *
+     * <p>One-time jobs are held back too.
      */
     public void holdSchedules() {
         jobs().setHeldBack(true);

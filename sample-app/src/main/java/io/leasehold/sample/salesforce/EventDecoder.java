@@ -25,7 +25,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns Avro payloads into JSON. An event that can't be decoded gets no JSON, so that it doesn't block the topic. Thread-safe. */
+/**
+ * Turns Avro payloads into JSON. An event that can't be decoded gets no JSON, so that it doesn't block the topic.
+ * Thread-safe.
+ *
+ * <p>A batch is read again until {@code GetSchema} has failed ten times for its schema on this instance. From then on,
+ * each batch asks once, and is stored even if that fails. In the JSON, {@code NaN} and the infinities are strings.
+ */
 final class EventDecoder {
     private static final Logger LOG = LoggerFactory.getLogger(EventDecoder.class);
 

@@ -34,6 +34,9 @@ import org.springframework.stereotype.Component;
  * position is a replay id in Base64, and is committed in the same transaction as a batch of events.
  *
  * <p>Each redelivery counts against the org's daily allocation, so the events of a failed batch are requested one at a time.
+ *
+ * <p>Keep-alives move the position too, so that it doesn't expire on a quiet topic. Only a rejected replay id resets
+ * it. An expired token isn't a failure of the stream, but a refused new one is.
  */
 @Component("salesforce")
 @Profile("salesforce")

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Under a dead-letter policy, a stop uses up a delivery attempt of each prefetched message that it can't handle. Unless the
  * application has set a limit, the listener therefore starts with a small one, which grows once that is safe or necessary. A
  * stream's limit is fixed, and closing a stream delays the messages on their way, so each step adds a subscriber.
+ *
+ * <p>The subscribers share the limit in bytes. Each gets half of what is left, and the last one gets all of it. The
+ * limit is fixed for an adapter that overrides {@code doStart}, or whose template isn't a bean.
  */
 final class Prefetch implements FlowControls.Choice {
     private static final long FIRST = 10;

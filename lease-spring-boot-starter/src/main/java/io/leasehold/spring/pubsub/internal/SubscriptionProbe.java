@@ -37,6 +37,10 @@ import org.springframework.beans.factory.ListableBeanFactory;
  *
  * <p>A message doesn't prove a connection, because it may have been prefetched minutes ago. Messages count only while no probe
  * has ever been answered, because the probe may then be asking the wrong server. Thread-safe.
+ *
+ * <p>A container's probe uses the settings of its template. Adapters and polled sources hide theirs, so their probe
+ * uses those of the template beans. It uses the default endpoint until a polled source has had its first message. A
+ * poller whose pulls are denied still counts as connected.
  */
 public final class SubscriptionProbe {
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionProbe.class);
