@@ -15,6 +15,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates stores for leases and their states in directories that all instances share. See
  * {@code lease-core/docs/files.md} for the requirements. On Windows, these stores are only for development on one host.
+ *
+ * <p>A state holds almost 256 MiB.
+ *
+ * <p>A copy of a directory is recognized by its inode number. A running instance ends its term if its path starts to
+ * lead to a copy of the lease. It refuses that copy while the original exists or, if the copy has replaced the
+ * original, until a restarted instance has taken the lease there. A copy that replaces the state counts as a restored
+ * backup. An instance that starts on a copy waits for a ttl and then leads, even if another one still leads in the
+ * original.
+ *
+ * <p>A copy isn't recognized if it has the same real path and inode number, as a mounted volume snapshot does. At the
+ * same real path, it isn't recognized either if its newest term file is missing, damaged or in format 1. If the
+ * instances use different copies of the state, a takeover can lose the commits of a leader that hasn't renewed yet.
+ * With FUSE, hosts may see different inode numbers, so a standby waits for the ttl even after a release.
+ *
+ * <p>On Windows, copies aren't recognized, and a power failure can lose the last commits. A file can't be replaced
+ * while another process, such as a virus scanner or a suspended standby, has it open. A write is retried for about a
+ * second and a read for up to five, and then the commit or the renewal fails.
  */
 public final class FileStores {
     /**

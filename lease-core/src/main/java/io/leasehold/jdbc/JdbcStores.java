@@ -6,7 +6,27 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
-/** Creates stores for leases and their states in two tables of a database. Connects on first use. Thread-safe. */
+/**
+ * Creates stores for leases and their states in two tables of a database. Connects on first use. Thread-safe.
+ *
+ * <p>One connection stays borrowed while a lease is open. It is exchanged after twice the timeout, so that the pool can
+ * retire it. Up to three more are borrowed while a call hangs, and up to 15 more while partitions read or commit. The
+ * pool needs a connect timeout: after four attempts to connect that never return, no lease works until the process
+ * restarts.
+ *
+ * <p>A fenced transaction locks the state's row just before it commits. The lock is exclusive with a checkpoint and on
+ * H2, and otherwise shared. If the leader freezes with this lock, the database ends the transaction when the term is
+ * over. On H2, the next leader ends it, which needs admin rights. To close a former leader's connections on PostgreSQL,
+ * a grantee of {@code pg_signal_backend} must not be {@code NOINHERIT}, and only a superuser can close those of a
+ * superuser.
+ *
+ * <p>A leader ends its term if it notices that the state's table was dropped, as in a restore. Such a restore can still
+ * lose or repeat work if an instance starts during it, if it reports a duplicate key in these tables, or if the
+ * leader's state equals the backup's, as is usual with partitions. The same applies with {@code pg_restore --jobs},
+ * with a restore that only empties the tables, on H2, and on PostgreSQL if the transactions' user depends on a grant.
+ * On MySQL and MariaDB, it also applies if the server restarts during the restore, or if the leader writes to a table
+ * that was restored before the state.
+ */
 public final class JdbcStores {
     /**
      * The table names and the statement timeout. Immutable.

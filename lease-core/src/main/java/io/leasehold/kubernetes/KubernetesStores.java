@@ -34,6 +34,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates stores for leases and their states in one Kubernetes cluster. The stores share a dedicated client, so every
  * call has a timeout and the application's traffic can't use up their connections. Thread-safe.
+ *
+ * <p>An epoch can't exceed 2147483647. Partitions have no records of their own, so those of one instance share its
+ * state. The member leases are polled with one request if the Role allows {@code list} without {@code resourceNames}.
+ *
+ * <p>Each commit stores a copy of the state in etcd, which by default keeps these copies for up to ten minutes and has
+ * a quota of 2 GiB. Commits of 100 kB a second occupy about 60 MB.
  */
 public final class KubernetesStores implements Closeable {
     /**

@@ -19,6 +19,16 @@ import org.bson.BsonDocument;
 /**
  * Creates stores for leases and their states in MongoDB, through the application's client. Writes wait for a majority
  * and reads go to the primary, whatever the client's settings are. Thread-safe.
+ *
+ * <p>Leases are read with the read concern {@code majority}, and states with {@code linearizable} unless the server is
+ * standalone. In a replica set of one member, a read of the state can wait 100 ms for the journal. The documents
+ * contain no date, so a TTL index doesn't delete them. Without the permission {@code listCollections}, a leader can't
+ * recognize a restore, and ends its term if the state is deleted.
+ *
+ * <p>Fencing adds two writes to a transaction, and four or five if it has a checkpoint. These writes run on the
+ * caller's thread, so a DNS look-up or a blocked socket can exceed the timeout. A term has 32 fence documents, and a
+ * partition has two. A transaction that is fenced after its first statement fails with a write conflict if that many
+ * others of its kind have committed meanwhile.
  */
 public final class MongoStores {
 

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A connection is closed after a timeout, and its pending commands aren't sent again. With Sentinel, each new
  * connection looks up the master, and skips silent sentinels.
+ *
+ * <p>If the first sentinel answers but doesn't know the master, all sentinels are asked. The stores then connect only
+ * if all answer, more than half name the master, and none names another one. A state holds at most 64 MiB.
  */
 public final class RedisStores implements AutoCloseable {
     /**

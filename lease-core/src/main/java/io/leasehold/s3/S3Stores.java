@@ -13,6 +13,10 @@ import software.amazon.awssdk.services.s3.S3Client;
  * <p>Before the first write, a probe checks that the server enforces {@code If-Match} and {@code If-None-Match}. If the
  * server doesn't enforce them, no lease or state is written to it. The probe can't detect instances that use different
  * replicas of a bucket. They would elect one leader for each replica.
+ *
+ * <p>The probe uses the objects {@code probes/0} to {@code probes/15} below the prefix. A lease's id is its address,
+ * such as {@code s3://my-bucket/leasehold/leases/orders}, and doesn't include the endpoint. The stores remove the
+ * quotes of ETags if the server refuses them, and send {@code Content-MD5} once a bucket with Object Lock demands it.
  */
 public final class S3Stores {
 

@@ -22,6 +22,9 @@ import org.springframework.core.env.Environment;
 /**
  * Makes HikariCP commit its {@code schema} on PostgreSQL. Without auto-commit, the first rollback on a connection would
  * undo it, and the connections would use different tables.
+ *
+ * <p>If only the default schema has Leasehold's tables, it is appended to the search path, so that the lease stays
+ * there. {@code Connection.setSchema} removes that addition from its connection, whose transactions then aren't fenced.
  */
 public final class PoolSchemas implements BeanPostProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(PoolSchemas.class);
