@@ -4,7 +4,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs all measurements, or those that {@code -Dleasehold.bench.parts=handovers,kills} names, and prints one table. */
+/**
+ * Runs all measurements, or those that {@code -Dleasehold.bench.parts=handovers,kills} names, and prints one table.
+ *
+ * <p>A run takes about 27 minutes, and skips servers that can't start.
+ * {@code -Dleasehold.bench.only=FILES,SPRING_REDIS} selects constants of {@code Contender}.
+ * {@code -Dleasehold.bench.classes=PATH} measures another version's classes or jar.
+ *
+ * <p>The part {@code handovers} measures nine times from the leader's {@code close()} until the standby's listener is
+ * called. The part {@code kills} kills the leader three times instead. The other parts are {@code commits},
+ * {@code conditional-writes}, {@code leases}, {@code partitions} and {@code partition-costs}.
+ */
 final class Benchmarks {
     private Benchmarks() {}
 

@@ -23,7 +23,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
 
-/** Commits a second of a leader, in turn with plain writes of as many bytes by one thread to the same disk or server. */
+/**
+ * Commits a second of a leader, in turn with plain writes of as many bytes by one thread to the same disk or server.
+ *
+ * <p>The baseline is {@code SET} on Redis and {@code update} on PostgreSQL. On files, it writes and syncs a new file,
+ * renames it, and syncs the directory. The two alternate for nine rounds of 200 ms, after 5 seconds of warm-up. The
+ * small state has 10 entries.
+ */
 final class Commits {
     static final int SLICES = 9;
     static final int[] THREADS = {1, 64};

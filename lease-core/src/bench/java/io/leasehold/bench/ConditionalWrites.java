@@ -22,7 +22,13 @@ import java.util.List;
 import java.util.Random;
 import org.opentest4j.TestAbortedException;
 
-/** Commits a second on S3 and on MongoDB, in turn with plain conditional writes of the same size by the same client. */
+/**
+ * Commits a second on S3 and on MongoDB, in turn with plain conditional writes of the same size by the same client.
+ *
+ * <p>The baselines are {@code PutObject} with {@code If-Match}, and {@code updateOne} on a version field with the write
+ * concern {@code majority}. One thread runs 15 rounds of 500 ms, after 10 rounds of warm-up. The small state has 440
+ * bytes. Append {@code .s3} or {@code .mongodb} to the part's name to select one store.
+ */
 final class ConditionalWrites {
     private static final String PART = "conditional-writes";
     private static final int ENTRIES = 10;

@@ -14,6 +14,9 @@ import org.slf4j.LoggerFactory;
  * Opens a path again if its handle may have been stale. On NFS, a read fails with ESTALE when another host replaces the
  * file between the open and the read. The JDK has no exception type for ESTALE, and its text depends on the locale, so
  * every error without a specific exception type is retried. Never waits, and never repeats a write. Thread-safe.
+ *
+ * <p>Denied access isn't retried. The leader's read before a write is tried only once, because the verify read repeats
+ * it.
  */
 final class ReopeningFiles implements FileOperations {
     private static final Logger LOG = LoggerFactory.getLogger(ReopeningFiles.class);

@@ -25,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>They are named like terms, so that a wildcard that deletes or copies the terms includes them. Thread-safe.
+ *
+ * <p>A reader that hasn't sealed a term takes its anchor for a lone one if every listing omits the replacement, and
+ * every read meets another gap. It then sees an earlier term. To claim a held lease, a standby would need that
+ * coincidence in every poll for a ttl, and again after its claim. Such a reader can also miss the current term if two
+ * listings in a row each outlast a clean-up.
  */
 record StandIns(Path directory, FileOperations files) {
     private static final String JSON = ".json";

@@ -25,6 +25,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A missing table proves nothing. A restore can create it between two queries, and a transaction's snapshot can hide
  * it after that. So the proof compares the places in which the connections look for the table.
+ *
+ * <p>The check comes just before the lock, because the application can change the schema or the role during its
+ * transaction. A connection of another {@code DataSource} is checked when the transaction begins, so that transactions
+ * on unrelated databases aren't tagged. If it looks in the right place but finds no table, it repeats the check at its
+ * commit, and fails if it still can't see the current table.
+ *
+ * <p>If only the server differs on another {@code DataSource}, it may be the lease's own after a restart. The lease's
+ * connection is asked until it has answered once. Without an answer, the server counts as another one, so that a shard
+ * keeps working during an outage of the lease's database.
  */
 final class TableIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(TableIdentity.class);

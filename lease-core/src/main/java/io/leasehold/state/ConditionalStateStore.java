@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>After a refused write, the leader reads the state. If it finds its own earlier write, or a state that was deleted
  * or restored, it writes again. If it finds a higher epoch or an external change, its term ends. The term also ends if
  * a database shows an older state, because that database has lost the work that was committed since.
+ *
+ * <p>A subclass gives every call a timeout, and never retries a write. If the outcome is unknown, it throws, and this
+ * class finds out what has happened. To test a subclass, extend {@code StateStoreContract},
+ * {@code StateStoreRaceContract}, {@code ConditionalStateContract} and, for partitions, {@code PartitionStateContract}.
  */
 public abstract class ConditionalStateStore implements StateStore {
     /** The old leader may keep winning the race with its commits until the open succeeds. */

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Implementations are thread-safe, and give every call a timeout. Any exception means that the outcome is unknown.
  * Its message is logged, so it must contain neither secrets nor values.
+ *
+ * <p>Leasehold never deletes a key. It reserves 2 KiB of the {@link #sizeLimit} for its own fields. While {@link #list}
+ * throws, no partition begins. {@code lease-core/docs/writing-a-store.md} has the rules for versions and reads.
  */
 public interface VersionedStore {
 

@@ -22,7 +22,11 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Measures transactions per second on a durable PostgreSQL, with and without the fence. Runs only when named. */
+/**
+ * Measures transactions per second on a durable PostgreSQL, with and without the fence. Runs only when named.
+ *
+ * <p>Each transaction has three statements. The result is the mean of 30 alternating rounds of 300 ms.
+ */
 class TransactionFigures {
     private static final Duration ROUND = Duration.ofMillis(300);
     private static final int WARM_UP = 10;

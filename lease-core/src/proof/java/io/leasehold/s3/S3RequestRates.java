@@ -18,7 +18,12 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.core.interceptor.SdkExecutionAttribute;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Counts the requests of three idle instances with default settings, for performance.md. Runs in real time, and only by name. */
+/**
+ * Counts the requests of three idle instances with default settings, for performance.md. Runs in real time, and only by
+ * name.
+ *
+ * <p>The counts are extrapolated from two minutes on SeaweedFS, after one minute of settling.
+ */
 class S3RequestRates {
     private static final Duration SETTLING = Duration.ofMinutes(1);
     private static final Duration COUNTING = Duration.ofMinutes(2);

@@ -14,7 +14,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the result of each commit and verification to the counters, the health status and the term. Thread-safe. */
+/**
+ * Applies the result of each commit and verification to the counters, the health status and the term. Thread-safe.
+ *
+ * <p>The leader offers the lease once a streak of failures has lasted for a ttl. A streak of commits outside a
+ * transaction ends with any acknowledged commit. One of checkpoints ends with a committed transaction that has a
+ * checkpoint, and one of fences with any committed transaction that is fenced. A transaction that the application rolls
+ * back, or that the database has already aborted, doesn't count.
+ */
 final class CommitOutcomes {
     /** Failures without a success in between. Each kind has its own, because one can keep failing while the others work. */
     private enum Streak {

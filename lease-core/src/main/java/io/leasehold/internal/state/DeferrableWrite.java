@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * A write of the state in a transaction that may commit without it. If the write loses against another commit, as it does at
  * repeatable read, it is undone. The transaction is then only fenced, and the write follows its commit. Used by the
  * transaction's thread.
+ *
+ * <p>The record of a job without {@code catchUp} is written in this way on PostgreSQL, behind a savepoint. If the
+ * transaction's outcome is unknown, the leader waits for the lock and asks the server for the transaction's status.
  */
 final class DeferrableWrite {
     private final TransactionalState state;

@@ -16,7 +16,13 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
-/** Measures the time from a JVM's start to its job's first run, and prints a table in Markdown. */
+/**
+ * Measures the time from a JVM's start to its job's first run, and prints a table in Markdown.
+ *
+ * <p>The job is {@code @Transactional}, in an application with Spring MVC, the actuator and existing tables in
+ * PostgreSQL. The variants alternate. {@code -Dleasehold.bench.only} selects constants of {@code Variant}.
+ * {@code -Dleasehold.bench.other=CORE.jar:STARTER.jar}, with absolute paths, adds another version.
+ */
 final class Starts {
     private final JdbcClient jdbc;
     private final String url;

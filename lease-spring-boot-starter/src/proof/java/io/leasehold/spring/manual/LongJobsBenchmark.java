@@ -39,6 +39,9 @@ import org.springframework.util.function.ThrowingSupplier;
 /**
  * Measures the longest gaps of a listener and a quick job if their leader gets SIGTERM during a job of three minutes.
  * It uses real processes and Google's emulator. Runs only when it is named: {@code -Dtest=LongJobsBenchmark}.
+ *
+ * <p>Each set-up runs once, with a message every half second, a quick job every 5 seconds, and no crash detection. The
+ * standby is already running. The shutdown timeout is 5 minutes. The baseline has all work on one lease.
  */
 @NullMarked
 class LongJobsBenchmark {

@@ -34,7 +34,17 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Measures how the cost of each feature grows with its size. Runs only when it is named: {@code -Dtest=ScaleBenchmark}. */
+/**
+ * Measures how the cost of each feature grows with its size. Runs only when it is named: {@code -Dtest=ScaleBenchmark}.
+ *
+ * <p>Each size is a web application whose leases are in PostgreSQL without {@code fsync}. Listeners use an embedded
+ * Artemis. Each of several leases has a stream and a listener, and each partition has a stream. Leasehold and its
+ * baseline alternate in rounds of 100 ms. The start, the idle time and the close have three rounds.
+ * {@code -Dleasehold.bench.only=JOBS:1000,LEASES:10} selects features and sizes.
+ *
+ * <p>The baseline of a scrape has a plain gauge for each value. That of an endpoint returns the same JSON from existing
+ * maps, and that of an event has a hand-written fence. The others are the same application without Leasehold.
+ */
 @NullMarked
 @ParameterizedClass
 @MethodSource("sizes")

@@ -36,7 +36,12 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Measures streams and their recipes on PostgreSQL. Runs only when it is named: {@code -Dtest=StreamBenchmark}. */
+/**
+ * Measures streams and their recipes on PostgreSQL. Runs only when it is named: {@code -Dtest=StreamBenchmark}.
+ *
+ * <p>A stream inserts one row for each event, without {@code fsync}. The baseline is a hand-written loop with the same
+ * fenced transactions. They alternate for 21 rounds of 400 ms, after 10 rounds of warm-up.
+ */
 class StreamBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 21);
     private static final int WARM_UP_ROUNDS = 10;

@@ -39,7 +39,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.util.function.ThrowingConsumer;
 
-/** Measures the throughput on Pub/Sub, and the cost of bad messages. Runs only when it is named: {@code -Dtest=PubSubBenchmark}. */
+/**
+ * Measures the throughput on Pub/Sub, and the cost of bad messages. Runs only when it is named:
+ * {@code -Dtest=PubSubBenchmark}.
+ *
+ * <p>The container reads small JSON messages with Google's client, and inserts one row for each into a durable
+ * PostgreSQL. The baseline is a plain {@code template.subscribe}, with a hand-written queue for batches. The fake
+ * server obeys the prefetch limit, adds no latency, and redelivers a nacked message at once.
+ *
+ * <p>The two alternate for 5 rounds of 4 seconds, after 2 rounds of warm-up. Each measurement begins after five times
+ * the prefetch limit has been handled, so that it includes all redeliveries. The throughput and the heap take
+ * about 30 minutes together.
+ */
 class PubSubBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 5);
     private static final int WARM_UP_ROUNDS = 2;

@@ -18,7 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Measures Spring transactions with an insert and a checkpoint on a durable PostgreSQL. Runs only when it is named. */
+/**
+ * Measures Spring transactions with an insert and a checkpoint on a durable PostgreSQL. Runs only when it is named.
+ *
+ * <p>The baseline is a hand-written fence: {@code update ... where name = ? and epoch = ?}. The variants alternate on
+ * one thread for 41 rounds of 250 ms, after 30 rounds of warm-up.
+ */
 @NullMarked
 class CheckpointBenchmark {
     private static final int ROUNDS = Integer.getInteger("leasehold.bench.rounds", 41);

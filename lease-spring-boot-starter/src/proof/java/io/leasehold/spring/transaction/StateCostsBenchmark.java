@@ -39,7 +39,12 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Measures how the costs of a state grow with its size, each beside a baseline. Runs only when it is named. */
+/**
+ * Measures how the costs of a state grow with its size, each beside a baseline. Runs only when it is named.
+ *
+ * <p>The state is in PostgreSQL without {@code fsync}, unless a measurement names MariaDB. Each measurement alternates
+ * with its baseline for 11 rounds of 150 ms, after 5 rounds of warm-up. A start has 5 rounds, after one of warm-up.
+ */
 @NullMarked
 class StateCostsBenchmark {
     private static final int ROUNDS = 11;

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An old answer is safe only because a claim is a conditional write. A store without one, such as the file store, is
  * therefore always read.
+ *
+ * <p>A standby reads the lease from the server again before it takes over from a leader that has crashed or gone
+ * silent.
  */
 final class PolledLeaseStore implements CachingLeaseStore, UncontestedStore {
     private final LeaseStore store;

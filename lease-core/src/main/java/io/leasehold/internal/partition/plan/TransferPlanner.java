@@ -20,7 +20,18 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the partitions that leave this instance, and their receivers. Safety doesn't depend on it. Used by one thread. */
+/**
+ * Chooses the partitions that leave this instance, and their receivers. Safety doesn't depend on it. Used by one
+ * thread.
+ *
+ * <p>Only partitions beyond this instance's share leave. A receiver must have renewed twice in its term, and recently.
+ * Any other instance is left out when the shares are computed. Running work stops in batches, one poll after its
+ * receiver was announced. Partitions whose work hasn't begun move at once.
+ *
+ * <p>If a term is ending and some of its work is slow to stop, the partitions that have stopped are transferred without
+ * waiting for the rest. A lone instance transfers them to its next member lease. The ending term changes its acceptance
+ * to {@code extra}, so that no partitions are sent back to it.
+ */
 public final class TransferPlanner {
     /** Partitions move in batches, so that the work on the others continues instead of waiting in a queue. */
     private static final int STOPS_AT_ONCE = 20;
