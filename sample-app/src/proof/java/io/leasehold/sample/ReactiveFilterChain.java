@@ -7,7 +7,7 @@ import org.springframework.security.config.Customizer;
 import org.springframework.security.config.web.server.ServerHttpSecurity;
 import org.springframework.security.web.server.SecurityWebFilterChain;
 
-/** The filter chain that the starter's documentation shows for Spring Boot 3.5. */
+/** The filter chain that the starter's documentation describes for Spring Boot 3.5. */
 @NullMarked
 class ReactiveFilterChain {
     @Bean

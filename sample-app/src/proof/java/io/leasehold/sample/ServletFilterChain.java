@@ -8,7 +8,7 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configurers.CsrfConfigurer;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** The filter chain that the starter's documentation shows for Spring Boot 3.5. */
+/** The filter chain that the starter's documentation describes for Spring Boot 3.5. */
 @NullMarked
 class ServletFilterChain {
     @Bean

@@ -18,14 +18,14 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Runs the queries in jdbc.md beside concurrent fenced transactions. */
+/** Runs the queries in stores.md beside concurrent fenced transactions. */
 @NullMarked
 @Tag("full")
 class MultixactsTest {
     @Test
     void bothQueriesShowConcurrentFencedTransactions() throws SQLException {
         List<String> queries = Pattern.compile("`(select [^`]*(mxid|multixact)[^`]*)`")
-                .matcher(Page.read(Manual.ROOT.resolve("lease-core/docs/jdbc.md"))
+                .matcher(Page.read(Manual.ROOT.resolve("lease-core/docs/stores.md"))
                         .text())
                 .results()
                 .map(match -> match.group(1))

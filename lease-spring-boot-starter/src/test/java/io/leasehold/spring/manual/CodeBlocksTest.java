@@ -38,6 +38,7 @@ class CodeBlocksTest {
     private static final String UNKNOWN_KEY = "is unknown and has no effect";
     private static final Set<String> IAM_POLICY = Set.of("Version", "Statement");
     private static final Pattern IMPORT = Pattern.compile("(?m)^import .*;$");
+    private static final Pattern NOT_CODE = Pattern.compile("\"[^\"\\n]*\"|//.*");
     private static final List<Page> TEST_SOURCES = Manual.files(Manual.ROOT, ".java")
             .filter(path -> path.toUri().getPath().matches(".*/src/(test|proof)/java/.*"))
             .map(Page::read)
@@ -64,6 +65,20 @@ class CodeBlocksTest {
         assertThat(isTested(block.code(), TEST_SOURCES))
                 .as("The block is in a source file in src/test or src/proof, and a test uses that class")
                 .isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("javaBlocks")
+    void aJavaBlockImportsTheTypesThatItUses(Block block) {
+        assertThat(sourcesOf(block.code(), TEST_SOURCES).map(source -> missingImports(block.code(), source)))
+                .contains(List.of());
+    }
+
+    @Test
+    void aMissingImportIsReported() {
+        Page source = new Page(Path.of("Example.java"), "import a.B;\nimport a.C;\nimport a.D;\nB b; C c; D d;");
+
+        assertThat(missingImports("import a.B;\nB b; C c; // D", source)).containsExactly("import a.C;");
     }
 
     @Test
@@ -215,6 +230,15 @@ class CodeBlocksTest {
 
     private static List<String> imports(String code) {
         return IMPORT.matcher(code).results().map(MatchResult::group).toList();
+    }
+
+    /** The source's imports of the names in a block that the block lacks. */
+    private static List<String> missingImports(String block, Page source) {
+        List<String> words = List.of(NOT_CODE.matcher(block).replaceAll("").split("\\W+"));
+        return imports(source.text()).stream()
+                .filter(line -> words.contains(line.substring(line.lastIndexOf('.') + 1, line.length() - 1)))
+                .filter(line -> !block.contains(line))
+                .toList();
     }
 
     /** Whether the class is a test, or a test refers to it directly or through other classes. */

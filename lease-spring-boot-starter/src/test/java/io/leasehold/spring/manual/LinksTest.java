@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LinksTest {
-    private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z0-9-]+\\.md");
+    private static final Pattern PAGE_IN_SOURCE = Pattern.compile("lease-[a-z-]+/docs/[a-z0-9-]+\\.md(#[a-z0-9-]+)?");
+    private static final Path PROTOCOL = Manual.ROOT.resolve("lease-core/docs/protocol.md");
 
     @Test
     void everyRelativeLinkHasATarget() {
@@ -35,17 +36,17 @@ class LinksTest {
                 .map(MatchResult::group)
                 .toList();
 
-        assertThat(named)
-                .isNotEmpty()
-                .allSatisfy(page -> assertThat(Manual.ROOT.resolve(page)).exists());
+        assertThat(named).isNotEmpty().allMatch(link -> hasTarget(Manual.readme(), link));
     }
 
-    /** Released jars and copied alert rules keep naming these headings, even if the text moves to another page. */
+    /** Messages and copied alert rules name these headings, so they stay even if the text moves to another page. */
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "lease-core/docs/jdbc.md#a-pools-schema",
                 "lease-core/docs/jdbc.md#r2dbc",
+                "lease-core/docs/recovery.md#data-of-the-previews",
+                "lease-spring-boot-starter/docs/checkpoints.md#changing-a-record",
                 "lease-spring-boot-starter/docs/deployments.md#changing-the-configuration",
                 "lease-spring-boot-starter/docs/jobs.md#instances-that-never-lead",
                 "lease-spring-boot-starter/docs/operations.md#checking-the-stores",
@@ -61,7 +62,7 @@ class LinksTest {
                 "lease-spring-boot-starter/docs/troubleshooting.md#nobody-leads",
                 "lease-spring-boot-starter/docs/troubleshooting.md#the-lease-keeps-changing-hands"
             })
-    void aHeadingThatAReleaseNamesStaysOnItsPage(String link) {
+    void aHeadingThatAMessageNamesStaysOnItsPage(String link) {
         assertThat(hasTarget(Manual.readme(), link)).isTrue();
     }
 
@@ -76,15 +77,23 @@ class LinksTest {
     }
 
     @Test
-    void theReadmeLinksToEveryPage() {
-        List<Path> linked =
-                Manual.readme().relativeLinks().map(Manual.ROOT::resolve).toList();
+    void theIndexListsEveryPageOfTheManual() {
+        Page index = Page.read(Manual.ROOT.resolve("lease-spring-boot-starter/docs/README.md"));
 
-        assertThat(Manual.pages().stream()
-                        .map(Page::path)
-                        .filter(path -> path.resolveSibling(".").normalize().endsWith("docs")))
+        assertThat(targets(Manual.readme())).contains(index.path());
+        assertThat(manual().map(Page::path).filter(path -> !path.equals(index.path())))
                 .isNotEmpty()
-                .isSubsetOf(linked);
+                .isSubsetOf(targets(index));
+    }
+
+    @Test
+    void theProtocolIsOnlyOnTheMaintainersPath() {
+        assertThat(targets(Page.read(Manual.ROOT.resolve(".github/CONTRIBUTING.md"))))
+                .contains(PROTOCOL);
+        assertThat(Stream.concat(Stream.of(Manual.readme()), manual())
+                        .filter(page -> targets(page).contains(PROTOCOL))
+                        .map(Page::path))
+                .isEmpty();
     }
 
     @Test
@@ -117,6 +126,18 @@ class LinksTest {
                         "other.md#title",
                         "missing.svg",
                         "gone.md");
+    }
+
+    private static Stream<Page> manual() {
+        return Manual.pages().stream()
+                .filter(page -> page.path().resolveSibling(".").normalize().endsWith("docs"))
+                .filter(page -> !page.path().equals(PROTOCOL));
+    }
+
+    private static List<Path> targets(Page page) {
+        return page.relativeLinks()
+                .map(link -> page.path().resolveSibling(link.split("#", 2)[0]).normalize())
+                .toList();
     }
 
     private static Stream<String> brokenLinks(Page page) {

@@ -198,6 +198,24 @@ class OrderMessagesTest {
     }
 
     @Test
+    void aMessageThatArrivesTwiceIsStoredOnce() {
+        Page page = Manual.page("pubsub.md");
+        Applications.configured(Applications.withDatabase(page.code("sql", "orders")), page.code("yaml", "store: jdbc"))
+                .withInitializer(mustStop)
+                .withUserConfiguration(OrderTable.class, OrderMessages.class, PatientFencingCheck.class)
+                .withBean(PubSubTemplate.class, () -> pubSub.template)
+                .run(context -> {
+                    await().until(() -> pubSub.open().contains("orders"));
+
+                    assertThat(pubSub.deliver("orders", TEA)).isEqualTo("ack");
+                    assertThat(pubSub.deliver("orders", TEA)).isEqualTo("ack");
+
+                    assertThat(Applications.column(context, "select text from orders", String.class))
+                            .containsExactly("tea");
+                });
+    }
+
+    @Test
     void aContainerNamesItsLeaseAndTakesTheRawMessage(@TempDir Path directory) {
         List<String> booked = new CopyOnWriteArrayList<>();
         Applications.with()
