@@ -2,24 +2,19 @@ package io.leasehold.spring.internal.job;
 
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
-import io.leasehold.internal.telemetry.Failures;
 import io.leasehold.spring.JobStatus;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.work.CallLimit;
-import io.leasehold.spring.internal.work.LeaseJobs;
-import io.leasehold.spring.internal.work.RecordBatch;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps and writes the record of one job, and counts its runs. Thread-safe. A status never waits for I/O. */
-final class JobRecorder implements LeaseJobs.Recorder {
+/** Keeps the record of one job, and counts its runs. Thread-safe. A status never waits for I/O. */
+final class JobRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
     /** Whether the job's record is stored, and whether missed runs are caught up. */
@@ -35,20 +30,11 @@ final class JobRecorder implements LeaseJobs.Recorder {
     private final Mode mode;
     private final Clock clock;
     private final RunCounts counts;
-    private final Lock writing = new ReentrantLock();
+    private final RecordWriter writer;
+    private final RecordWarnings warnings;
     private @Nullable Lease term;
     private @Nullable JobRecord record;
     private @Nullable JobRecord inherited;
-
-    /** Whether the state lacks the record, because its write has failed or is left to {@link #storeAgain}. */
-    private volatile boolean unwritten;
-
-    /** Whether the term's first record waits for those of the other jobs. */
-    private volatile boolean awaitsBatch;
-
-    private @Nullable Instant reported;
-    private boolean warned;
-    private boolean wasAhead;
 
     /** The latest time that has found the method running, until that run ends. */
     private @Nullable Instant skipped;
@@ -60,6 +46,12 @@ final class JobRecorder implements LeaseJobs.Recorder {
         this.mode = mode;
         this.clock = clock;
         this.counts = new RunCounts(name, limit);
+        this.warnings = new RecordWarnings(name, clock);
+        this.writer = new RecordWriter(this, entry, warnings);
+    }
+
+    RecordWriter writer() {
+        return writer;
     }
 
     String name() {
@@ -72,7 +64,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     /**
      * Opens the record at the start of a term. A new record has to be stored, or the next leader couldn't tell that the first
-     * run was missed. That is left to {@link #addFirstRecord}, or to a run that begins earlier.
+     * run was missed. That is left to {@link RecordWriter#addFirstRecord}, or to a run that begins earlier.
      *
      * @param first the first time if there is no record
      * @param early the time of a run that doesn't follow the record; null if there is none
@@ -83,72 +75,22 @@ final class JobRecorder implements LeaseJobs.Recorder {
         JobRecord opened = null;
         try {
             opened = open(current, first);
-            warnOfOldRecord(current);
+            // An old record stays as it is. A write could fail the application's transactions, or hide a missed run.
+            if (!isStored() && entry.existsFor(current, schedule)) {
+                warnings.oldRecord(current);
+            }
             warnOfFutureRun();
-            whileWriting(() -> {
-                if (isIdleIn(current)) {
-                    bringForward(early);
-                    unwritten = isStored() && !entry.holds(current, latest());
-                    awaitsBatch = unwritten;
-                }
-            });
+            writer.beginTerm(current, () -> bringForward(early));
         } catch (RuntimeException e) {
-            warnOfFailure(current, e);
+            warnings.unusableRecord(current, e);
         }
         return opened;
     }
 
-    private void warnOfFailure(Lease current, RuntimeException failure) {
-        if (!current.isSurrendering()) {
-            LOG.warn("{}: the job {} can't use its record: {}", current, name, Failures.describe(failure));
-        }
-    }
-
-    @Override
-    public void addFirstRecord(Lease current, RecordBatch batch) {
-        if (awaitsBatch) {
-            batch.hold(writing);
-            if (awaitsBatch && isIdleIn(current)) {
-                awaitsBatch = false;
-                batch.add(entry.prepareWrite(current, latest()), () -> unwritten = false);
-            }
-        }
-    }
-
-    private void whileWriting(Runnable action) {
-        writing.lock();
-        try {
-            action.run();
-        } finally {
-            writing.unlock();
-        }
-    }
-
-    /** The record stays as it is. A write could fail the application's transactions, or hide a run that is really missed. */
-    private synchronized void warnOfOldRecord(Lease current) {
-        if (!isStored() && !warned && entry.existsFor(current, schedule)) {
-            warned = true;
-            LOG.warn(
-                    "{}: the job {} has a record that isn't updated, as with lease.job-records=false. Adding catchUp can"
-                            + " therefore repeat a completed run, and removing the property can report one as missed. Before"
-                            + " either change, read lease-spring-boot-starter/docs/jobs.md",
-                    current,
-                    name);
-        }
-    }
-
-    /** Warns if a completed time is far ahead of the clock. It stays completed, because either clock may be the wrong one. */
     private synchronized void warnOfFutureRun() {
-        boolean isAhead = isStored() && latest().hasCompleted(clock.instant().plus(RecordEntry.MAX_CLOCK_LEAD));
-        if (isAhead && !wasAhead) {
-            LOG.warn(
-                    "The job {} has completed its run for {}, which is more than a day in the future, so it may not run"
-                            + " until after that time. Check the clocks of all instances, and see"
-                            + " lease-spring-boot-starter/docs/jobs.md",
-                    name,
-                    latest().completed());
+        if (isStored()) {
+            warnings.checkForFutureRun(latest());
         }
-        wasAhead = isAhead;
     }
 
     /** Makes an early run the record's next time, so that the next leader can tell if that run was cut off. */
@@ -169,8 +111,10 @@ final class JobRecorder implements LeaseJobs.Recorder {
         if (record == null || !current.equals(term)) {
             JobRecord found = read(current, first);
             // After an outage, this instance may remember a run that its last term could not record.
-            unwritten &= record != null && record.isAheadOf(found);
-            record = unwritten ? Objects.requireNonNull(record) : found;
+            if (!writer.isUnwritten() || record == null || !record.isAheadOf(found)) {
+                record = found;
+                writer.markWritten();
+            }
             inherited = record;
             term = current;
         }
@@ -204,20 +148,13 @@ final class JobRecorder implements LeaseJobs.Recorder {
 
     /** Waits for other writes, which must not overwrite the record of this run. */
     void begin(Lease current, Instant time) {
-        whileWriting(() -> {
-            try {
-                if (awaitsBatch && isIdleIn(current)) {
-                    store(current);
-                }
-            } catch (RuntimeException e) {
-                warnOfFailure(current, e);
-            }
-            synchronized (this) {
-                Instant now = clock.instant();
-                reported = null;
-                counts.begin(now, following(time, now));
-            }
-        });
+        writer.beginRun(current, () -> countBegin(time));
+    }
+
+    private synchronized void countBegin(Instant time) {
+        Instant now = clock.instant();
+        warnings.forgetMissed();
+        counts.begin(now, following(time, now));
     }
 
     /** Adds the completed run to the thread's transaction, and returns the record that commits with it. */
@@ -250,15 +187,9 @@ final class JobRecorder implements LeaseJobs.Recorder {
         boolean failed = methodFailed || joined != null;
         try {
             failed = update(run, methodFailed, joined, hasCommitted(current, joined));
-            store(current);
+            writer.store(current);
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "{}: the run of the job {} for {} can't be recorded, so the next leader may repeat it{}: {}",
-                    current,
-                    name,
-                    run.time(),
-                    unwritten && current.isHeld() ? " unless a retry succeeds" : "",
-                    Failures.describe(e));
+            warnings.unrecordedRun(current, run.time(), writer.isUnwritten() && current.isHeld(), e);
         } finally {
             count(failed);
         }
@@ -307,43 +238,7 @@ final class JobRecorder implements LeaseJobs.Recorder {
         return schedule.after(skips ? now : time, now);
     }
 
-    /** Writes the record if it differs from the stored one, outside any transaction. */
-    private void store(Lease current) {
-        if (!isStored()) {
-            return;
-        }
-        whileWriting(() -> {
-            awaitsBatch = false;
-            JobRecord latest = latest();
-            if (!entry.holds(current, latest)) {
-                // The write isn't retried after the term: a run that has outlived its term may be incomplete.
-                unwritten = current.isHeld();
-                entry.write(current, latest);
-            }
-            unwritten = false;
-        });
-    }
-
-    @Override
-    public boolean isUnwritten() {
-        return unwritten;
-    }
-
-    @Override
-    public void storeAgain(Lease current) {
-        whileWriting(() -> {
-            if (unwritten && !awaitsBatch && current.isHeld() && isIdleIn(current)) {
-                try {
-                    store(current);
-                    LOG.debug("{}: the record of the job {} is written now", current, name);
-                } catch (RuntimeException e) {
-                    LOG.debug("{}: the record of the job {} still can't be written", current, name, e);
-                }
-            }
-        });
-    }
-
-    private synchronized boolean isIdleIn(Lease current) {
+    synchronized boolean isIdleIn(Lease current) {
         return !counts.isRunning() && current.equals(term);
     }
 
@@ -381,21 +276,14 @@ final class JobRecorder implements LeaseJobs.Recorder {
         skipped = null;
         if (record != null && !record.failed() && next.isAfter(record.next())) {
             record = record.withSchedule(record.schedule(), next, now);
-            unwritten = isStored();
+            writer.markChanged();
         }
     }
 
     /** Reports a time without a completed run. Terms that follow each other before the job's next run report it once. */
     synchronized void missed(Lease current, Instant time, String explanation) {
-        if (!time.equals(reported)) {
-            reported = time;
+        if (warnings.missed(current, time, explanation)) {
             counts.miss();
-            LOG.warn(
-                    "{}: the job {} has no completed run for {}, and it isn't caught up. {}",
-                    current,
-                    name,
-                    time,
-                    explanation);
         }
     }
 
@@ -406,10 +294,9 @@ final class JobRecorder implements LeaseJobs.Recorder {
         }
     }
 
-    synchronized void warnOnce(String problem) {
-        if (isStored() && !warned) {
-            warned = true;
-            LOG.warn("The job {} can be missed or repeated: {}", name, problem);
+    void warnOnce(String problem) {
+        if (isStored()) {
+            warnings.unreliable(problem);
         }
     }
 

@@ -70,8 +70,9 @@ public final class RunAttempt {
             // An exception of the commit doesn't count here, because the record shows whether the run committed.
             boolean methodFailed = joined == null ? threw : !returned;
             succeeded = recorder.end(term, outcome(thrown), methodFailed, joined) && recorder.isStored();
-            failedByStore =
-                    thrown != null && storeFailures != null && storeFailures.include(thrown, recorder.isUnwritten());
+            failedByStore = thrown != null
+                    && storeFailures != null
+                    && storeFailures.include(thrown, recorder.writer().isUnwritten());
             // If the outcome of a transaction is unknown, the term ends, and the next one reads the record.
             retryable.set(!term.isSurrendering() && !recorder.hasCompleted(run.time()));
         }

@@ -29,8 +29,8 @@ abstract class ScheduledJob implements LeaseJobs.Entry {
     }
 
     @Override
-    public JobRecorder recorder() {
-        return recorder;
+    public LeaseJobs.Recorder recorder() {
+        return recorder.writer();
     }
 
     @Override
