@@ -106,8 +106,10 @@ final class LeaseHealth implements Supplier<HealthReport> {
         }
         Duration ttl = lease.settings().ttl();
         boolean starting = work.stage() != Stage.STARTED && work.since().compareTo(ttl) < 0;
-        Status failing =
-                !starting && ManagedLease.ACCESSOR.get(lifecycle).group().isStalled() ? Status.DOWN : Status.UNKNOWN;
+        Status failing = !starting
+                        && ManagedLease.ACCESSOR.get(lifecycle).group().report().isStalled()
+                ? Status.DOWN
+                : Status.UNKNOWN;
         if (work.startFailure() != null) {
             report.status(failing).withDetail("reason", work.startFailure());
         } else if (!starting && work.stage() == Stage.STARTING) {

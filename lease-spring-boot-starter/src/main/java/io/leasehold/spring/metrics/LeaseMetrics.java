@@ -12,7 +12,7 @@ import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
-import io.leasehold.spring.internal.container.ContainerGroup;
+import io.leasehold.spring.internal.container.GroupReport;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -73,7 +73,7 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
             MeterGroup<LeaderLease> meters = group(registry, name, lifecycle.lease());
             ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);
             bindLease(meters, managed);
-            bindListeners(group(registry, name, managed.group()));
+            bindListeners(group(registry, name, managed.group().report()));
             bindCounts(meters);
             bindRenewals(meters);
         });
@@ -145,35 +145,33 @@ final class LeaseMetrics implements MeterBinder, AutoCloseable {
                 lease -> lease.status().unverifiedStreak());
     }
 
-    private static void bindListeners(MeterGroup<ContainerGroup> meters) {
+    private static void bindListeners(MeterGroup<GroupReport> meters) {
         meters.gauge(
                 "lease.listeners.running",
                 "Listener containers that run",
-                group -> group.running().size());
+                report -> report.running().size());
         meters.gauge(
                 "lease.listeners.stopped",
                 "Listener containers that do not run",
-                group -> group.stopped().size());
+                report -> report.stopped().size());
         meters.gauge(
                 "lease.listeners.stop.unconfirmed",
                 "1 while listeners have not stopped in time, else 0",
-                group -> group.stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
+                report -> report.stage() == Stage.STOP_NOT_CONFIRMED ? 1 : 0);
         meters.gauge(
                 "lease.messages.in.flight",
                 "Messages being handled, and calls of @LeaderOnly methods in progress",
-                ContainerGroup::inFlight);
+                GroupReport::inFlight);
         meters.counter(
                 "lease.messages.refused",
                 "Messages not handled because this process did not hold the lease",
-                ContainerGroup::refusedMessages);
+                GroupReport::refusedMessages);
         meters.counter(
                 "lease.calls.skipped",
                 "Calls of @LeaderOnly methods skipped because this process did not lead, or the job was running",
-                group -> group.counts().skippedCalls());
+                GroupReport::skippedCalls);
         meters.counter(
-                "lease.listeners.start.failures",
-                "Failed attempts to start the listeners",
-                ContainerGroup::startFailures);
+                "lease.listeners.start.failures", "Failed attempts to start the listeners", GroupReport::startFailures);
     }
 
     private static void bindRenewals(MeterGroup<LeaderLease> meters) {

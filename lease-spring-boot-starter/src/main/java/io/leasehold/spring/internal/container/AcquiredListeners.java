@@ -79,7 +79,7 @@ final class AcquiredListeners {
         if (term.isSurrendering()) {
             return false;
         }
-        group.countStartFailure();
+        group.report().countStartFailure();
         String failure = streak.failed(
                 "A listener of LeadershipAcquired",
                 FailureStreak.Kind.CONNECTION,

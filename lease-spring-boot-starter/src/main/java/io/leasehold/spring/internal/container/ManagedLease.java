@@ -354,8 +354,8 @@ public final class ManagedLease {
     void poll() {
         Lease ended = surrendered;
         if (ended != null) {
-            group.logIfSlow(ended);
-            group.warnIfOverdue(ended);
+            group.report().logIfSlow(ended);
+            group.report().warnIfOverdue(ended);
         }
         // No event follows a restore from a process snapshot, or the end of an overdue stop.
         if (context instanceof Lifecycle lifecycle && lifecycle.isRunning()) {

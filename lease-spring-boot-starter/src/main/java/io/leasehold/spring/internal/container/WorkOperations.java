@@ -83,7 +83,8 @@ public final class WorkOperations {
 
     /** Says why resumed work hasn't started yet. */
     public Optional<String> delayedResume(String name) {
-        return group.delayedResume(each -> name.equals(Pauses.ALL) || name.equals(each.name()) || each.belongsTo(name));
+        return group.report()
+                .delayedResume(each -> name.equals(Pauses.ALL) || name.equals(each.name()) || each.belongsTo(name));
     }
 
     void warnOfUnknownPauses(Lease term) {
@@ -141,8 +142,8 @@ public final class WorkOperations {
     private boolean isRunning(Set<String> paused) {
         boolean all = paused.contains(Pauses.ALL);
         return group.containers().stream()
-                        .anyMatch(container ->
-                                (all || paused.contains(container.name())) && !group.hasStoppedForPause(container))
+                        .anyMatch(container -> (all || paused.contains(container.name()))
+                                && !group.report().hasStoppedForPause(container))
                 || paused.stream().anyMatch(name -> jobs.detailsOf(name).runningSince() != null)
                 || (all && group.admission().hasCalls());
     }

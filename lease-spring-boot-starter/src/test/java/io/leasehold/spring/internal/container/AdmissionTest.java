@@ -126,14 +126,14 @@ class AdmissionTest {
                 // In a healthy term, the exception is from another lease and goes to the error handler.
                 container.refuseIfTermEnded(edited);
                 draining.stepDown();
-                assertThat(group.status().refusedMessages()).isZero();
+                assertThat(group.report().status().refusedMessages()).isZero();
 
                 assertThatThrownBy(() -> container.refuseIfTermEnded(edited)).isInstanceOf(NotHolderException.class);
                 assertThatThrownBy(() -> container.refuseIfTermEnded(new SQLException("Connection closed: secret")))
                         .isInstanceOf(NotHolderException.class)
                         .hasMessageContaining("SQLException")
                         .hasMessageNotContaining("secret");
-                assertThat(group.status().refusedMessages()).isEqualTo(2);
+                assertThat(group.report().status().refusedMessages()).isEqualTo(2);
             } finally {
                 container.gate().leave();
                 stopped.complete(null);
@@ -168,6 +168,6 @@ class AdmissionTest {
         assertThat(term.isSurrendering()).isFalse();
         assertThat(listeners.admission().beginCall(Caller.UNKNOWN, "a job", new CallLimit(null)))
                 .isFalse();
-        assertThat(listeners.status().inFlight()).isZero();
+        assertThat(listeners.report().status().inFlight()).isZero();
     }
 }

@@ -83,20 +83,20 @@ class ContainerSupervisorTest {
         start();
         for (int pause : List.of(1000, 2000)) {
             breakDown();
-            assertThat(group.status().startFailure()).contains("feed failed", "permission denied");
+            assertThat(group.report().status().startFailure()).contains("feed failed", "permission denied");
             pollAfter(pause - 1);
             assertThat(container.isRunning()).isFalse();
             pollAfter(1);
             assertThat(container.isRunning()).isTrue();
             pollAfter(1);
-            assertThat(group.status().startFailure()).isNull();
+            assertThat(group.report().status().startFailure()).isNull();
             assertThat(term.isSurrendering()).isFalse();
         }
 
         breakDown();
 
         assertThat(Terms.of(term).wasOffered()).isTrue();
-        assertThat(group.status().startFailures()).isEqualTo(3);
+        assertThat(group.report().status().startFailures()).isEqualTo(3);
     }
 
     @Test
@@ -104,7 +104,7 @@ class ContainerSupervisorTest {
         List<Boolean> stalled = new ArrayList<>();
         start();
         container.onStart(() -> {
-            stalled.add(group.isStalled());
+            stalled.add(group.report().isStalled());
             failure.set(null);
         });
 
@@ -115,12 +115,12 @@ class ContainerSupervisorTest {
                 () -> pollAfter(1000),
                 () -> pollAfter(1))) {
             step.run();
-            stalled.add(group.isStalled());
+            stalled.add(group.report().isStalled());
         }
         assertThat(stalled).hasSize(6).containsOnly(false);
 
         container.stop();
-        assertThat(group.isStalled()).isTrue();
+        assertThat(group.report().isStalled()).isTrue();
     }
 
     @Test
@@ -179,9 +179,9 @@ class ContainerSupervisorTest {
             disconnected.set(true);
             pollAfter(1);
             pollAfter(SETTINGS.ttl().toMillis());
-            assertThat(group.status().stopped()).containsExactly("feed");
-            assertThat(group.status().startFailure()).contains("has had no connection");
-            assertThat(group.isDegraded()).isTrue();
+            assertThat(group.report().status().stopped()).containsExactly("feed");
+            assertThat(group.report().status().startFailure()).contains("has had no connection");
+            assertThat(group.report().isDegraded()).isTrue();
 
             disconnected.set(false);
             pollAfter(1);
@@ -189,7 +189,7 @@ class ContainerSupervisorTest {
             admission.endCall();
         }
 
-        assertThat(group.status().running()).containsExactly("feed");
+        assertThat(group.report().status().running()).containsExactly("feed");
         assertThat(container.calls()).containsExactly("start");
         assertThat(term.isSurrendering()).isFalse();
     }
@@ -204,7 +204,7 @@ class ContainerSupervisorTest {
             disconnected.set(false);
             pollAfter(1);
         }
-        assertThat(group.status().startFailures()).isZero();
+        assertThat(group.report().status().startFailures()).isZero();
 
         disconnected.set(true);
         pollAfter(1);
@@ -218,7 +218,7 @@ class ContainerSupervisorTest {
         List<List<String>> stopped = new ArrayList<>();
         start();
         breakDown();
-        container.onStart(() -> stopped.add(group.status().stopped()));
+        container.onStart(() -> stopped.add(group.report().status().stopped()));
 
         pollAfter(1000);
 
@@ -235,7 +235,7 @@ class ContainerSupervisorTest {
         pollAfter(1000);
         pollAfter(1);
 
-        assertThat(group.status().startFailure())
+        assertThat(group.report().status().startFailure())
                 .contains("attempt 2 of 3", "IllegalStateException")
                 .doesNotContain("no such topic");
         assertThat(container.isRunning()).isFalse();
@@ -252,7 +252,7 @@ class ContainerSupervisorTest {
         pollAfter(1000);
 
         pollAfter(SETTINGS.ttl().toMillis());
-        assertThat(group.isDegraded()).isTrue();
+        assertThat(group.report().isDegraded()).isTrue();
         assertThat(term.isSurrendering()).isFalse();
 
         stopped.join().run();
@@ -284,7 +284,7 @@ class ContainerSupervisorTest {
 
         assertThat(replacement.calls()).containsExactly("start");
         assertThat(container.calls()).containsExactly("start", "stop", "stopped");
-        assertThat(group.status().startFailure()).isNull();
+        assertThat(group.report().status().startFailure()).isNull();
     }
 
     @Test
@@ -294,12 +294,12 @@ class ContainerSupervisorTest {
             throw new IllegalStateException("no such topic");
         });
         CompletableFuture<Void> starting = CompletableFuture.runAsync(this::start, Workers.SHARED);
-        await().until(() -> group.status().startFailure() != null);
+        await().until(() -> group.report().status().startFailure() != null);
 
         group.add(Internals.adapterOf(new ListenerContainer("feed", replacement)));
 
         await().until(starting::isDone);
-        assertThat(group.status().running()).containsExactly("feed");
+        assertThat(group.report().status().running()).containsExactly("feed");
         group.beginStop();
         assertThat(replacement.isRunning()).isFalse();
     }
