@@ -26,10 +26,10 @@ import org.slf4j.LoggerFactory;
  * Detects at startup that an earlier configuration kept a lease or its state elsewhere. It fails the start while an
  * instance with that configuration is working. {@link FormerStates} looks for the checkpoints. It changes no record.
  *
- * <p>An instance that was killed counts as running until its lease expires. If the configured lease has been used
- * before, as in a rollback, a holder of the former lease causes only a warning. So does an outdated state in a
- * transactional store, because it looks like a restore. A moved state isn't detected before the first renewal of a new
- * lease. A former lease that this instance may not read isn't found.
+ * <p>An instance that was killed counts as running until its lease expires. A holder of the former lease causes only a
+ * warning if this instance already leads. So does an outdated state in a transactional store, because it looks like a
+ * restore. A moved state isn't detected before the first renewal of a new lease. A former lease that this instance may
+ * not read isn't found.
  *
  * @param defaultName the lease's name without {@code lease.leases}
  * @param isTest whether to warn only, because Spring can keep the contexts of other tests running
@@ -63,7 +63,7 @@ record ChangeCheck(
             return;
         }
         for (Former former : findUnderSameName(settings, store)) {
-            if (former.holder != null && isNew && !isTest) {
+            if (former.holder != null && (isNew || holder == null) && !isTest) {
                 throw new LeaseConfigurationException(
                         conflict(name, former),
                         former.remedy

@@ -127,14 +127,16 @@ class ConfigurationChangesTest {
         assertThat(Path.of(instances.resolve("$DIR/orders/orders"))).doesNotExist();
     }
 
-    @Test
-    void aRollbackToALeaseThatWasUsedBeforeWarns(CapturedOutput log) throws Exception {
-        lead("jdbc", "").close();
-        lead("jdbc", "leases.orders.partitions=1 state.begin-empty=true");
+    @ParameterizedTest
+    @CsvSource({"'', leases.orders.partitions=1", "leases.orders.partitions=1, ''"})
+    void aRollbackToALeaseThatWasUsedBeforeIsRefusedWhileTheOtherIsHeld(String first, String second) throws Exception {
+        lead("jdbc", first).close();
+        var moved = lead("jdbc", second + " state.begin-empty=true");
 
-        instances.start("jdbc", "");
+        assertThatThrownBy(() -> instances.start("jdbc", first)).hasStackTraceContaining("still holds the lease");
 
-        assertThat(log).contains("still holds the lease 'orders' with partitions");
+        moved.close();
+        assertThat(states(lead("jdbc", first))).isNotEmpty();
     }
 
     @Test
