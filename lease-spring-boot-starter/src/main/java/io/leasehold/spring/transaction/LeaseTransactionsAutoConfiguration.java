@@ -48,6 +48,12 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
+    EarlyCheckpoints leaseEarlyCheckpoints(ConfigurableListableBeanFactory beans) {
+        return new EarlyCheckpoints(beans);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
     static TransactionListener leaseTransactionListener(
             ObjectProvider<LeaderLifecycle> leases, ConfigurableListableBeanFactory beans) {
         return new TransactionListener(leases, beans);
