@@ -16,6 +16,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 
 /**
@@ -36,15 +37,13 @@ record EarlyCheckpoints(ConfigurableListableBeanFactory beans) implements SetupC
         methods.ofLeader(
                         List.of(beans.getBeanDefinitionNames()),
                         qualifier -> isUnsynchronized(managers, qualifier),
-                        method -> isScheduled(method) && commits(method, new HashSet<>()))
-                .forEach(
-                        job -> problems.add(
-                                new LeaseConfigurationException(
-                                        "The job " + job
-                                                + " commits a checkpoint in a transaction that its manager doesn't synchronize with"
-                                                + " the thread. The checkpoint would survive a rollback, so the discarded work would be lost.",
-                                        "Remove @Transactional, do the work in a TransactionTemplate, and commit the checkpoint after that."
-                                                + " Or call setTransactionSynchronization(SYNCHRONIZATION_ON_ACTUAL_TRANSACTION) on the manager.")));
+                        method -> isScheduled(method) && asksForTransaction(method) && commits(method, new HashSet<>()))
+                .forEach(job -> problems.add(new LeaseConfigurationException(
+                        "The job " + job
+                                + " commits a checkpoint in a transaction that its manager doesn't synchronize with"
+                                + " the thread. The checkpoint would survive a rollback, so the discarded work would be lost.",
+                        "Remove @Transactional, do the work in a TransactionTemplate of that manager, and commit the"
+                                + " checkpoint after that transaction.")));
     }
 
     /** False in case of doubt about which manager the method gets. */
@@ -63,6 +62,11 @@ record EarlyCheckpoints(ConfigurableListableBeanFactory beans) implements SetupC
     private static boolean isScheduled(Method method) {
         return !AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class)
                 .isEmpty();
+    }
+
+    /** A job that only inherits the annotation of its class may send nothing in that transaction. */
+    private static boolean asksForTransaction(Method method) {
+        return AnnotatedElementUtils.hasAnnotation(method, Transactional.class);
     }
 
     /** Follows the method's lambdas, and its calls within its class. */

@@ -141,6 +141,25 @@ class KafkaCheckpointTest {
         }
     }
 
+    /** Sends in a transaction of its own, which has committed before the checkpoint. */
+    @Transactional
+    static class Inheriting {
+        private final KafkaTemplate<String, String> kafka;
+        private final LeaderState state;
+
+        Inheriting(KafkaTemplate<String, String> kafka, LeaderState state) {
+            this.kafka = kafka;
+            this.state = state;
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "-")
+        public void run() {
+            kafka.executeInTransaction(own -> own.send("orders", "1").join());
+            state.commit("last", "1");
+        }
+    }
+
     static class OnDatabase {
         private final LeaderState state;
 
@@ -192,6 +211,13 @@ class KafkaCheckpointTest {
     @Test
     void aListenerAndAJobWithoutACheckpointStart() {
         application().withBean(Healthy.class).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aJobThatOnlyInheritsTheAnnotationStarts() {
+        application()
+                .withBean(Inheriting.class)
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
