@@ -8,7 +8,7 @@ public final class Release {
     private Release() {}
 
     public static String commit() {
-        return "f135868";
+        return "f41ae515";
     }
 
     public static Path coreJar() {

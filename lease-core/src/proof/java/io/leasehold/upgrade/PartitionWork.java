@@ -18,15 +18,7 @@ final class PartitionWork implements Partitions.Handler {
         this.partitions = Shards.create(client, holder, Fixture.PARTITIONS, this);
     }
 
-    /** Only the release can postpone records. */
-    void start(boolean postponesRecords) {
-        if (postponesRecords) {
-            try {
-                Partitions.class.getMethod("postponeRecords").invoke(partitions);
-            } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException(e);
-            }
-        }
+    void start() {
         partitions.start();
     }
 

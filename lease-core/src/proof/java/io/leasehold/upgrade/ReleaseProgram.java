@@ -71,8 +71,7 @@ final class ReleaseProgram implements LeaseListener {
     private Object run(String[] words) throws Exception {
         switch (words[0]) {
             case "start" -> start(Duration.parse(words[1]));
-            case "share" -> share(false);
-            case "share-without-records" -> share(true);
+            case "share" -> share();
             case "commit" -> requireNonNull(term).state().commit(words[1], words[2]);
             case "commit-values" -> TypedValues.commit(requireNonNull(term).state());
             case "commit-row" -> TypedValues.commitRow(requireNonNull(term).state());
@@ -122,9 +121,9 @@ final class ReleaseProgram implements LeaseListener {
         lease.start();
     }
 
-    private void share(boolean postponesRecords) {
+    private void share() {
         partitions = new PartitionWork(client, holder, journal);
-        partitions.start(postponesRecords);
+        partitions.start();
     }
 
     private void stop() {

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A process of the last release and a current one share a lease. The ttl is an hour unless the lease has to expire. */
 class RollingUpgradeTest {
@@ -167,23 +166,14 @@ class RollingUpgradeTest {
     @ParameterizedTest
     @MethodSource("partitionStores")
     void partitionsMoveBothWaysWithTheirRecords(String store) throws Exception {
-        movePartitionsBothWays(install(store), "share");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"file", "postgresql", "redis"})
-    void partitionsMoveBothWaysIfTheReleaseHasPostponedItsRecords(String store) throws Exception {
-        movePartitionsBothWays(install(store), "share-without-records");
-    }
-
-    private void movePartitionsBothWays(ReleaseProcess old, String share) throws Exception {
+        ReleaseProcess old = install(store);
         ReleaseProcess current = connectCurrent();
-        old.ask(share);
+        old.ask("share");
         old.awaitPartitions(Fixture.PARTITIONS);
 
         current.ask("share");
         movePartitions(old, current);
-        old.ask(share);
+        old.ask("share");
         movePartitions(current, old);
         old.ask("stop");
 

@@ -22,8 +22,21 @@ public final class Fixture {
             Map.of("last", "17", "Größe 注文", "naïve 🚀", "empty", "", "state", "\"a\"\\\n\t'b'");
 
     static final List<String> RELEASES = List.of(
-            FORMAT_1, "a731130", "fef286d", "faf50a3", "5424208", "e2324a7", "0ef3d90", "f6ee733", "5dc533f", "60e9fae",
-            "e514ea3", "f5cc67f", "dad51db", "f135868");
+            FORMAT_1,
+            "a731130",
+            "fef286d",
+            "faf50a3",
+            "5424208",
+            "e2324a7",
+            "0ef3d90",
+            "f6ee733",
+            "5dc533f",
+            "60e9fae",
+            "e514ea3",
+            "f5cc67f",
+            "dad51db",
+            "f135868",
+            "f41ae515");
     static final long EPOCH = 2;
     static final int PARTITIONS = 4;
 

@@ -39,7 +39,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
     /** By the name of a partition, what its record calls if it can't be written. */
     final Map<String, Consumer<SurrenderReason>> surrenders = new HashMap<>();
 
-    /** Stands for {@code lease.partition-records=false} of the previous release, which only delays the switch. */
+    /** Stands for an instance that can continue records but offers none, which only delays the switch. */
     private final boolean postponesRecords;
 
     private final World world;
