@@ -1,7 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
 import io.leasehold.spring.internal.setup.SetupProblems;
-import io.leasehold.store.LeaseConfigurationException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -11,7 +10,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +39,6 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 final class LeasePropertySources {
     private static final Bindable<Map<String, LeaseProperties.Named>> NAMED_LEASES =
             Bindable.mapOf(String.class, LeaseProperties.Named.class);
-
-    /** An environment variable may have an underscore in place of the dash. */
-    static final Pattern ROLE_KEY = Pattern.compile("(?i)(lease(?:\\.leases.+)?)\\.integration[-_.]?role");
 
     private final List<ConfigurationPropertySource> sources = new ArrayList<>();
     private final Binder binder;
@@ -85,15 +80,6 @@ final class LeasePropertySources {
     static BindHandler bindHandler(BindHandler parent, Environment environment, Supplier<SetupProblems> problems) {
         return new EmptyLeases(new InvalidValues(parent, problems)) {
             @Override
-            public <T> @Nullable Bindable<T> onStart(
-                    ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
-                if (target.getType().toClass() == LeaseProperties.class) {
-                    new LeasePropertySources(context.getSources(), environment).refuseIntegrationRoles(problems.get());
-                }
-                return super.onStart(name, target, context);
-            }
-
-            @Override
             public @Nullable Object onSuccess(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
                 if (name.equals(PropertyKeys.LEASES)
@@ -115,31 +101,6 @@ final class LeasePropertySources {
                 .orElse(Map.of());
         problems.throwIfAny();
         return leases;
-    }
-
-    /** If this key were ignored like other unknown ones, its role would run on every instance. */
-    private void refuseIntegrationRoles(SetupProblems problems) {
-        Stream<String> listed = sources.stream()
-                .flatMap(source -> properties(source).stream())
-                .map(property -> PropertyKeys.text(property.getName()))
-                .filter(key -> ROLE_KEY.matcher(key).matches());
-        Map<String, String> keys = new LinkedHashMap<>();
-        Stream.concat(Stream.of("lease.integration-role"), listed)
-                .forEach(key -> keys.putIfAbsent(PropertyKeys.uniform(key), key));
-        for (String key : keys.values()) {
-            String role = value(key);
-            String prefix = ROLE_KEY.matcher(key).replaceFirst("$1.");
-            if (!role.isEmpty()) {
-                problems.add(new LeaseConfigurationException(
-                        "The property " + prefix + "integration-role doesn't exist, so the role '" + role
-                                + "' would run on every instance.",
-                        "First add role:" + role.replaceAll("\\p{Cc}", "?") + " to " + prefix + "listeners"
-                                + (prefix.equalsIgnoreCase("lease.")
-                                        ? ""
-                                        : ", with the entries of lease.listeners that this lease has inherited so far")
-                                + ". Then remove the property."));
-            }
-        }
     }
 
     List<ConfigurationPropertySource> all() {

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,7 +87,7 @@ class SetupRefusalTest {
                         "lease.on-listener-stop, set to 'ignore'",
                         "lease.start-attempts is 0",
                         "lease.stuck-after, set to '0'",
-                        "add role:feed to lease.listeners");
+                        "lease.integration-role is unknown");
         assertThat(directory).isEmptyDirectory();
     }
 
@@ -127,38 +126,24 @@ class SetupRefusalTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "LEASE_INTEGRATIONROLE, lease.listeners",
-        "LEASE_INTEGRATION_ROLE, lease.listeners",
-        "LEASE_LEASES_ORDERS_INTEGRATIONROLE, lease.leases.orders.listeners",
-        "LEASE_LEASES_ORDERS_INTEGRATION_ROLE, lease.leases.orders.listeners"
-    })
-    void anIntegrationRoleInAVariableIsRefused(String variable, String replacement) {
+    @CsvSource({"LEASE_INTEGRATIONROLE", "LEASE_INTEGRATION_ROLE", "LEASE_LEASES_ORDERS_INTEGRATION_ROLE"})
+    void anUnknownVariableThatNamesARoleIsRefused(String variable) {
         assertThat(refusalOf(
                         with(new SystemEnvironmentPropertySource("test-systemEnvironment", Map.of(variable, "feed")))))
-                .contains("role:feed to " + replacement);
+                .contains("is unknown", variable, "runs on every instance");
     }
 
     @ParameterizedTest
     @CsvSource({"lease.integrationRole", "lease.leases.orders.integration-role", "lease.leases[a.b].integration-role"})
-    void anIntegrationRoleIsRefusedInEverySpelling(String key) {
-        assertThat(refusalOf(runner(key + "=feed"))).contains("would run on every instance", "role:feed");
+    void anUnknownKeyThatNamesARoleIsRefused(String key) {
+        assertThat(refusalOf(runner(key + "=feed", "lease.listeners=orders")))
+                .contains(key + " is unknown", "runs on every instance");
     }
 
-    @Test
-    void anIntegrationRoleIsRefusedInASourceThatListsNoKeys() {
-        assertThat(refusalOf(with(new PropertySource<>("vault") {
-                    @Override
-                    public @Nullable Object getProperty(String key) {
-                        return key.equals("lease.integration-role") ? "feed" : null;
-                    }
-                })))
-                .contains("role:feed");
-    }
-
-    @Test
-    void anEmptyIntegrationRoleNamesNoRole() {
-        runner("lease.integration-role=").run(context -> assertThat(context).hasNotFailed());
+    @ParameterizedTest
+    @CsvSource({"lease.integration-role=", "lease.integration-role=${NOT_SET:}"})
+    void anEmptyKeyNamesNoRole(String property) {
+        runner(property).run(context -> assertThat(context).hasNotFailed());
     }
 
     private ApplicationContextRunner with(PropertySource<?> source) {
@@ -359,13 +344,5 @@ class SetupRefusalTest {
         assertThat(refusalOf(runner().withBean(Cleanup.class))).contains("Cleanup.close has no effect");
 
         assertThat(UNGUARDED_CALLS).hasValue(0);
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void theRemedyForANamedLeasesRoleKeepsItsInheritedListeners(CapturedOutput output) {
-        assertThat(refusalOf(runner("lease.leases.main.integration-role=feed", "lease.listeners=orders")))
-                .contains("role:feed to lease.leases.main.listeners, with the entries of lease.listeners");
-        assertThat(output).doesNotContain("has no effect on the lease");
     }
 }
