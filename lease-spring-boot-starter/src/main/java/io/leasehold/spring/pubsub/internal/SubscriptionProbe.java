@@ -43,6 +43,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
  * poller whose pulls are denied still counts as connected.
  */
 public final class SubscriptionProbe {
+    /** Stands in for an unknown name. The server also answers for a subscription that doesn't exist. */
+    public static final String ANY_SUBSCRIPTION = "leasehold-probe";
+
     private static final Logger LOG = LoggerFactory.getLogger(SubscriptionProbe.class);
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -58,9 +61,7 @@ public final class SubscriptionProbe {
     private final Supplier<List<SubscriberFactory>> factories;
     private final AtomicReference<@Nullable SubscriberStub> unused = new AtomicReference<>();
 
-    /** The server also answers for a subscription that doesn't exist. */
-    private volatile String subscription = "leasehold-probe";
-
+    private volatile String subscription = ANY_SUBSCRIPTION;
     private volatile boolean asking;
     private volatile boolean everAnswered;
     private boolean everAsked;
@@ -156,8 +157,7 @@ public final class SubscriptionProbe {
 
     /** Keeps only a connection that works, because a dead one could outlast the outage by minutes. */
     private boolean answers(SubscriberFactory factory) {
-        String name = PubSubSubscriptionUtils.toProjectSubscriptionName(subscription, factory.getProjectId())
-                .toString();
+        String name = fullName(factory, subscription);
         expiry.cancel(false);
         SubscriberStub stub =
                 Objects.requireNonNullElseGet(unused.getAndSet(null), () -> factory.createSubscriberStub(name));
@@ -174,6 +174,22 @@ public final class SubscriptionProbe {
                 stub.shutdownNow();
             }
         }
+    }
+
+    /** Makes the probe's call on a connection that it then closes. Blocks for up to the timeout. */
+    static void askOnce(SubscriberFactory factory, String subscription) {
+        String name = fullName(factory, subscription);
+        SubscriberStub stub = factory.createSubscriberStub(name);
+        try {
+            boolean unused = answers(stub, name);
+        } finally {
+            stub.shutdownNow();
+        }
+    }
+
+    private static String fullName(SubscriberFactory factory, String subscription) {
+        return PubSubSubscriptionUtils.toProjectSubscriptionName(subscription, factory.getProjectId())
+                .toString();
     }
 
     private static boolean answers(SubscriberStub stub, String name) {
