@@ -41,6 +41,7 @@ final class PubSubEndpoint extends InboundEndpoint {
         this.templates = context;
         this.subscription = new Subscription(
                 group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
+        subscription.warmUpOnStandby(context, SubscriptionProbe.ANY_SUBSCRIPTION);
         this.adapter = (PubSubInboundChannelAdapter) endpoint;
         subscribeAgain = subscribeAgain(adapter);
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()

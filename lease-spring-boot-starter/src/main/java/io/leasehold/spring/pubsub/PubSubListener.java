@@ -180,6 +180,9 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     @Override
     protected void holdBack() {
+        if (!followsLease) {
+            subscription.warmUpOnStandby(context, subscriptionName);
+        }
         followsLease = true;
     }
 

@@ -70,6 +70,11 @@ public final class Subscription {
         SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
+    /** To be called once, when the listener begins to follow a lease. */
+    public void warmUpOnStandby(ApplicationContext context, String name) {
+        WarmUp.onStandby(context, lease, factories, name);
+    }
+
     public void beforeStart() {
         probe.reset();
         stoppedAtNs.set(null);
