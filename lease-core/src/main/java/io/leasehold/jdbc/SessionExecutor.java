@@ -321,7 +321,9 @@ final class SessionExecutor {
      * embedded database would close its files.
      */
     private final class Worker implements Runnable {
-        private static final int SHORT_WAIT_MS = 50;
+        /** A standby learns of a release this much later at most. A shorter wait costs more idle CPU time. */
+        private static final int SHORT_WAIT_MS = 20;
+
         private static final int LONG_WAIT_MS = 1000;
         private static final int TASKS_PER_POLL = 16;
 
