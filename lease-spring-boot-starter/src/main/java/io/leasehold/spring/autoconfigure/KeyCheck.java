@@ -54,13 +54,11 @@ final class KeyCheck {
         String meant =
                 PropertyKeys.nearMiss(name).filter(key -> isMistake(name, key)).orElse(null);
         if (meant != null) {
-            throw refusal(property, advice(name, meant));
-        }
-        if (namesRole(name)) {
-            throw refusal(
-                    property,
-                    "First add role:<its value> to the lease's listeners, or that role runs on every instance. In a named"
-                            + " lease's own list, repeat the entries of lease.listeners. Then remove the property.");
+            throw new LeaseConfigurationException(
+                    "The property " + printable(PropertyKeys.text(property.getName()))
+                            + " is unknown, and would have no effect. Origin: "
+                            + printable(String.valueOf(property.getOrigin())) + ".",
+                    advice(name, meant));
         }
         LOG.warn(
                 "The property {} is unknown and has no effect on the lease.{} Origin: {}",
@@ -69,20 +67,6 @@ final class KeyCheck {
                         .map(key -> " Did you mean " + printable(key) + "?")
                         .orElse(""),
                 printable(String.valueOf(property.getOrigin())));
-    }
-
-    private static LeaseConfigurationException refusal(ConfigurationProperty unknown, String action) {
-        return new LeaseConfigurationException(
-                "The property " + printable(PropertyKeys.text(unknown.getName()))
-                        + " is unknown, and would have no effect. Origin: "
-                        + printable(String.valueOf(unknown.getOrigin())) + ".",
-                action);
-    }
-
-    /** This key resembles no known one, but a warning isn't enough: its role would run on every instance. */
-    private boolean namesRole(ConfigurationPropertyName unknown) {
-        String key = PropertyKeys.text(unknown);
-        return PropertyKeys.uniform(key).matches("lease(leases.+)?integrationrole") && isSet(key);
     }
 
     /** The setting of one lease must not be applied to all. With {@code enabled=false}, every instance would work. */

@@ -18,14 +18,11 @@ import io.leasehold.store.LeaseStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -34,8 +31,6 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
-import org.springframework.core.env.PropertySource;
-import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -77,17 +72,15 @@ class SetupRefusalTest {
                         "lease.retry-delay=soon",
                         "lease.on-listener-stop=ignore",
                         "lease.start-attempts=0",
-                        "lease.stuck-after=0",
-                        "lease.integration-role=feed")))
+                        "lease.stuck-after=0")))
                 .contains(
-                        "7 problems",
+                        "6 problems",
                         "lease.ttl, set to '30'",
                         "lease.renew-interval, set to '5'",
                         "lease.retry-delay, set to 'soon'",
                         "lease.on-listener-stop, set to 'ignore'",
                         "lease.start-attempts is 0",
-                        "lease.stuck-after, set to '0'",
-                        "lease.integration-role is unknown");
+                        "lease.stuck-after, set to '0'");
         assertThat(directory).isEmptyDirectory();
     }
 
@@ -123,32 +116,6 @@ class SetupRefusalTest {
         runner("lease.car.months=many")
                 .withUserConfiguration(WithCar.class)
                 .run(context -> assertThat(context).getFailure().hasRootCauseInstanceOf(NumberFormatException.class));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"LEASE_INTEGRATIONROLE", "LEASE_INTEGRATION_ROLE", "LEASE_LEASES_ORDERS_INTEGRATION_ROLE"})
-    void anUnknownVariableThatNamesARoleIsRefused(String variable) {
-        assertThat(refusalOf(
-                        with(new SystemEnvironmentPropertySource("test-systemEnvironment", Map.of(variable, "feed")))))
-                .contains("is unknown", variable, "runs on every instance");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"lease.integrationRole", "lease.leases.orders.integration-role", "lease.leases[a.b].integration-role"})
-    void anUnknownKeyThatNamesARoleIsRefused(String key) {
-        assertThat(refusalOf(runner(key + "=feed", "lease.listeners=orders")))
-                .contains(key + " is unknown", "runs on every instance");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"lease.integration-role=", "lease.integration-role=${NOT_SET:}"})
-    void anEmptyKeyNamesNoRole(String property) {
-        runner(property).run(context -> assertThat(context).hasNotFailed());
-    }
-
-    private ApplicationContextRunner with(PropertySource<?> source) {
-        return runner().withInitializer(
-                        context -> context.getEnvironment().getPropertySources().addFirst(source));
     }
 
     static final class FinalReport {
