@@ -8,6 +8,7 @@ import com.google.pubsub.v1.PubsubMessage;
 import com.google.pubsub.v1.ReceivedMessage;
 import com.google.pubsub.v1.StreamingPullRequest;
 import com.google.pubsub.v1.StreamingPullResponse;
+import com.google.pubsub.v1.StreamingPullResponse.SubscriptionProperties;
 import com.google.pubsub.v1.SubscriberGrpc;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -26,12 +27,13 @@ import java.util.Random;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A Pub/Sub server for one stream, which creates its orders on demand and keeps no history. It obeys the client's prefetch limit,
+ * A Pub/Sub server that creates its orders on demand and keeps no history. It obeys the client's prefetch limit,
  * and delivers a nacked message again before any new one.
  */
 @NullMarked
 final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements AutoCloseable {
     private static final int MESSAGES_PER_RESPONSE = 250;
+    private static final int BYTES_PER_RESPONSE = 2_000_000;
 
     /** The orders that the database refuses. */
     enum BadOrders {
@@ -55,12 +57,23 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
         }
     }
 
+    /**
+     * What a subscription and its messages look like.
+     *
+     * @param keys the number of ordering keys; zero without message ordering
+     * @param padding the bytes that each order's text has in addition
+     * @param countsAttempts as under a dead-letter policy
+     */
+    record Shape(int keys, int padding, boolean countsAttempts) {}
+
     private record Delivery(PubsubMessage message, int attempt) {}
 
     private final Server server;
     private final Random random = new Random(1);
     private final long backlog;
     private final BadOrders bad;
+    private final Shape shape;
+    private final String text;
     private final List<Pull> pulls = new ArrayList<>();
     private final Queue<Delivery> redeliveries = new ArrayDeque<>();
     private long created;
@@ -69,6 +82,12 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
             StreamObserver<StreamingPullResponse> stream, long prefetch, Map<String, Delivery> outstanding) {}
 
     PubSubFeed(long backlog, BadOrders bad) throws IOException {
+        this(backlog, bad, new Shape(0, 0, bad.maxAttempts > 0));
+    }
+
+    PubSubFeed(long backlog, BadOrders bad, Shape shape) throws IOException {
+        this.shape = shape;
+        this.text = "tea" + "a".repeat(shape.padding());
         this.backlog = backlog;
         this.bad = bad;
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -101,7 +120,7 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
     private synchronized void receive(StreamingPullRequest request, StreamObserver<StreamingPullResponse> responses) {
         if (request.getSubscription().isEmpty()) {
             // The client reconnects if its keep-alive gets no answer.
-            responses.onNext(StreamingPullResponse.getDefaultInstance());
+            responses.onNext(response().build());
         } else {
             Pull pull = new Pull(responses, request.getMaxOutstandingMessages(), new HashMap<>());
             pulls.add(pull);
@@ -111,18 +130,25 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
 
     private void feed(Pull pull) {
         while (canDeliver(pull)) {
-            StreamingPullResponse.Builder response = StreamingPullResponse.newBuilder();
-            while (canDeliver(pull) && response.getReceivedMessagesCount() < MESSAGES_PER_RESPONSE) {
+            StreamingPullResponse.Builder response = response();
+            int most = Math.min(MESSAGES_PER_RESPONSE, BYTES_PER_RESPONSE / text.length());
+            while (canDeliver(pull) && response.getReceivedMessagesCount() < most) {
                 Delivery next = redeliveries.isEmpty() ? create() : redeliveries.remove();
                 String ackId = next.message().getMessageId() + "-" + next.attempt();
                 pull.outstanding().put(ackId, next);
                 response.addReceivedMessages(ReceivedMessage.newBuilder()
                         .setAckId(ackId)
-                        .setDeliveryAttempt(bad.maxAttempts == 0 ? 0 : next.attempt())
+                        .setDeliveryAttempt(shape.countsAttempts() ? next.attempt() : 0)
                         .setMessage(next.message()));
             }
             pull.stream().onNext(response.build());
         }
+    }
+
+    private StreamingPullResponse.Builder response() {
+        return StreamingPullResponse.newBuilder()
+                .setSubscriptionProperties(
+                        SubscriptionProperties.newBuilder().setMessageOrderingEnabled(shape.keys() > 0));
     }
 
     private boolean canDeliver(Pull pull) {
@@ -133,7 +159,9 @@ final class PubSubFeed extends SubscriberGrpc.SubscriberImplBase implements Auto
         created++;
         PubsubMessage message = PubsubMessage.newBuilder()
                 .setMessageId(Long.toString(created))
-                .setData(ByteString.copyFromUtf8(OrderShop.message(created, bad.includes(created, random))))
+                .setOrderingKey(shape.keys() == 0 ? "" : "key-" + created % shape.keys())
+                .setData(ByteString.copyFromUtf8(OrderShop.message(created, bad.includes(created, random))
+                        .replace("tea", text)))
                 .build();
         return new Delivery(message, 1);
     }
