@@ -15,6 +15,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
@@ -33,6 +34,9 @@ final class PubSubEndpoint extends InboundEndpoint {
     private final Subscription subscription;
     private final @Nullable Runnable subscribeAgain;
 
+    /** The failed messages that the mode {@code AUTO_ACK} has left without a reply. They count towards the prefetch limit. */
+    private final AtomicInteger unanswered = new AtomicInteger();
+
     private volatile ApplicationContext templates;
 
     PubSubEndpoint(AbstractEndpoint endpoint, EndpointGroup group, ApplicationContext context) {
@@ -43,7 +47,7 @@ final class PubSubEndpoint extends InboundEndpoint {
                 group.name(), group::followedLease, context, () -> SubscriptionProbe.factoriesOf(templates));
         subscription.warmUpOnStandby(context, SubscriptionProbe.ANY_SUBSCRIPTION);
         this.adapter = (PubSubInboundChannelAdapter) endpoint;
-        subscribeAgain = subscribeAgain(adapter);
+        subscribeAgain = subscribeAgain();
         HealthTrackerRegistry existing = adapter.healthCheckEnabled()
                 ? context.getBeanProvider(HealthTrackerRegistry.class).getIfUnique()
                 : null;
@@ -54,13 +58,21 @@ final class PubSubEndpoint extends InboundEndpoint {
     }
 
     /** The adapter's own start only subscribes. That of a subclass may do more, and so can't be repeated. */
-    private static @Nullable Runnable subscribeAgain(PubSubInboundChannelAdapter adapter) {
+    private @Nullable Runnable subscribeAgain() {
         Method start = ReflectionUtils.findMethod(adapter.getClass(), "doStart");
         return start != null
                         && start.getDeclaringClass() == PubSubInboundChannelAdapter.class
                         && start.trySetAccessible()
-                ? () -> ReflectionUtils.invokeMethod(start, adapter)
+                ? () -> subscribeWith(start)
                 : null;
+    }
+
+    private void subscribeWith(Method start) {
+        ReflectionUtils.invokeMethod(start, adapter);
+        // A concurrent stop may have seen only the former subscriber.
+        if (!adapter.isActive()) {
+            subscription.stop();
+        }
     }
 
     @Override
@@ -68,6 +80,11 @@ final class PubSubEndpoint extends InboundEndpoint {
         Runnable endCall = subscription.beginCall(1);
         try {
             return super.send(channel, message, timeout);
+        } catch (RuntimeException e) {
+            if (adapter.getAckMode() == AckMode.AUTO_ACK) {
+                subscription.holds(unanswered.incrementAndGet());
+            }
+            throw e;
         } finally {
             endCall.run();
             if (adapter.getAckMode() == AckMode.MANUAL) {
@@ -92,6 +109,7 @@ final class PubSubEndpoint extends InboundEndpoint {
 
     @Override
     void beforeStart() {
+        unanswered.set(0);
         subscription.beforeStart();
     }
 

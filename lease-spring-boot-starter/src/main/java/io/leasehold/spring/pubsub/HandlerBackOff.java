@@ -58,7 +58,11 @@ final class HandlerBackOff {
     private long failures;
     private String cause = "";
     private long sinceNs;
+    private long lastFailureNs;
+
+    /** The latest failure, or the end of the latest pause. */
     private long lastFailingNs;
+
     private long dueNs;
 
     /** Zero unless the back-off has begun. */
@@ -98,8 +102,17 @@ final class HandlerBackOff {
         }
     }
 
-    /** Returns true if the message is held. Otherwise the caller has to nack it. */
+    /** Records the failure. Returns true if the message is held. Otherwise the caller has to nack it. */
     synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
+        boolean holds = record(delivery, failure);
+        if (holds) {
+            hold(delivery);
+        }
+        return holds;
+    }
+
+    /** Only records the failure. Returns true if it belongs to a back-off. */
+    synchronized boolean record(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
         long nowNs = runtime.nowNs();
         if ((nowNs - lastFailingNs) / LONGEST_WAIT_TTLS > ttlNs) {
             reset();
@@ -110,6 +123,7 @@ final class HandlerBackOff {
         }
         failures++;
         cause = Causes.rootType(failure);
+        lastFailureNs = nowNs;
         lastFailingNs = nowNs;
         if (!failsBeyondPrefetch()) {
             failing.add(id);
@@ -120,19 +134,7 @@ final class HandlerBackOff {
             sinceNs = nowNs;
             pauseNs = Math.max(1, lease.settings().retryDelay().toNanos());
         }
-        if (isActive()) {
-            hold(delivery);
-        }
         return isActive();
-    }
-
-    /** Like {@link #failed}, for a message that is nacked to keep its place behind a failed one. */
-    synchronized boolean holdIfActive(BasicAcknowledgeablePubsubMessage delivery) {
-        if (closed || !isActive()) {
-            return false;
-        }
-        hold(delivery);
-        return true;
     }
 
     synchronized int held() {
@@ -209,11 +211,22 @@ final class HandlerBackOff {
                 : leastTried;
     }
 
-    /** Too few messages never move the lease. To notice a recovery, one of them uses its fourth attempt after each ttl. */
+    /**
+     * Too few messages never move the lease. To notice a recovery, one of them uses its fourth attempt after each ttl. If there are
+     * enough, one uses it to confirm the outage.
+     */
     private boolean isLateRetryDue() {
         long retried =
                 held.stream().filter(each -> attemptOf(each) > OWN_ATTEMPTS).count();
-        return failing.size() < OUTAGE && retried < Math.min(held.size(), (runtime.nowNs() - sinceNs) / ttlNs);
+        long ttls = (runtime.nowNs() - sinceNs) / ttlNs;
+        return failing.size() < OUTAGE
+                ? retried < Math.min(held.size(), ttls)
+                : retried < held.size() && ttls > 0 && !isConfirmed();
+    }
+
+    /** Whether a call has failed a ttl after the back-off began. A nack shows nothing, because its message can take a minute to return. */
+    private boolean isConfirmed() {
+        return lastFailureNs - sinceNs >= ttlNs;
     }
 
     private long longestPauseNs() {
@@ -231,8 +244,9 @@ final class HandlerBackOff {
      */
     synchronized @Nullable String poll() {
         retryIfDue();
+        boolean hasNoAttemptToConfirm = !held.isEmpty() && attemptOf(leastTried()) > OWN_ATTEMPTS;
         boolean lasts = failing.size() >= OUTAGE
-                && lastFailingNs - sinceNs >= ttlNs
+                && (isConfirmed() || (hasNoAttemptToConfirm && lastFailingNs - sinceNs >= ttlNs))
                 && runtime.nowNs() - lastFailingNs < 2 * ttlNs;
         return lasts
                 ? "has handled no message for " + LeaseClock.seconds(ttlNs) + ": " + failures

@@ -15,13 +15,14 @@ import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.spring.internal.work.LeaderContext;
+import io.leasehold.spring.pubsub.internal.ClientThreads;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -44,7 +45,9 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         ACK,
         NACK,
         /** The back-off nacks the message. */
-        LATER
+        LATER,
+        /** The order of its key has the message. */
+        TAKEN
     }
 
     private final PubSubTemplate template;
@@ -67,8 +70,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     private volatile @Nullable MessageObserver observer;
 
     private volatile KeyOrder order;
-
-    private @Nullable Subscriber subscriber;
+    private volatile ClientThreads threads;
 
     PubSubListener(Owner owner, Payloads<?> payloads, ThrowingConsumer<PubsubMessage> handler) {
         super(owner.name(), owner.container());
@@ -80,12 +82,13 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         this.context = owner.context();
         this.runtime = LeaseRuntime.of(context);
         this.log = new FailureLog(owner.name(), runtime);
-        this.order = new KeyOrder(runtime);
+        this.threads = new ClientThreads(template, subscriptionName);
         this.subscription = new Subscription(
                 owner.name(),
                 this::lease,
                 context,
                 () -> Stream.ofNullable(template.getSubscriberFactory()).toList());
+        this.order = new KeyOrder(runtime, this::backsOff, this::resume);
     }
 
     boolean followsLease() {
@@ -109,7 +112,8 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         // No SetupCheck has run if the starter is turned off.
         checks.forEach(Runnable::run);
         subscription.beforeStart();
-        order = new KeyOrder(runtime);
+        threads = new ClientThreads(template, subscriptionName);
+        order = new KeyOrder(runtime, this::backsOff, this::resume);
         if (followsLease) {
             backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);
             observer = context.getBeanProvider(MessageObserver.class).getIfUnique();
@@ -118,7 +122,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         subscribed = true;
         try {
             subscription.beforeSubscribe(subscriptionName, batchSize(), followsLease ? this::addSubscriber : null);
-            subscriber = addSubscriber();
+            addSubscriber();
         } catch (RuntimeException | Error e) {
             subscribed = false;
             throw e;
@@ -129,13 +133,12 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return 1;
     }
 
-    private @Nullable Subscriber addSubscriber() {
+    private void addSubscriber() {
         Subscriber added = template.subscribe(subscriptionName, this::receive);
         // A test's mock of the template may return null.
         if (added != null) {
             subscription.started(added);
         }
-        return added;
     }
 
     private void requireLease() {
@@ -150,10 +153,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     synchronized void unsubscribe() {
         subscribed = false;
-        if (subscriber != null) {
-            subscriber.stopAsync();
-            subscriber = null;
-        }
+        subscription.stop();
         HandlerBackOff current = backOff;
         if (current != null) {
             current.close();
@@ -224,7 +224,11 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     /** Called on a thread of Google's client. */
     void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
-        handleAlone(delivery);
+        if (order.isOrdered()) {
+            threads.runHere(() -> handleAlone(delivery));
+        } else {
+            handleAlone(delivery);
+        }
     }
 
     public final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
@@ -232,30 +236,63 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
-        if (order.overtakes(delivery.getPubsubMessage(), Set.of())) {
-            keepBehind(delivery);
-            return;
+        if (!waitsForItsKey(delivery)) {
+            handleInTurn(order, delivery);
         }
+    }
+
+    /** Returns true if the message has to wait for an earlier one of its ordering key. */
+    final boolean waitsForItsKey(BasicAcknowledgeablePubsubMessage delivery) {
+        boolean waits = order.enqueue(delivery);
+        if (waits) {
+            countHeld();
+        }
+        return waits;
+    }
+
+    private void countHeld() {
+        HandlerBackOff current = backOff;
+        subscription.holds(order.waiting() + (current == null ? 0 : current.held()));
+    }
+
+    /** Goes on with the queue of an ordering key. Each message is a task of its own, so that the other keys get their turns. */
+    private boolean resume(KeyOrder keys, String key) {
+        return resume(keys, key, () -> {
+            BasicAcknowledgeablePubsubMessage next = keys.poll(key);
+            return next != null && handleInTurn(keys, next);
+        });
+    }
+
+    /**
+     * Runs the next step of a key's queue on another thread. Returns false if there is none.
+     *
+     * @param step returns true if the key's next message may follow
+     */
+    boolean resume(KeyOrder keys, String key, BooleanSupplier step) {
+        return threads.tryRun(() -> {
+            if (step.getAsBoolean()) {
+                keys.resume(key);
+            }
+        });
+    }
+
+    /** Returns false if the key's next message must not follow. */
+    private boolean handleInTurn(KeyOrder keys, BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
-                reply = handle(delivery);
+                reply = handle(keys, delivery);
             }
         } catch (NotHolderException refused) {
             // The guard has logged and counted it.
         } finally {
-            if (reply != Reply.LATER) {
+            if (reply == Reply.ACK || reply == Reply.NACK) {
                 Future<Void> unused = reply == Reply.ACK ? delivery.ack() : delivery.nack();
+            } else {
+                countHeld();
             }
         }
-    }
-
-    /** While the back-off holds a key's failed message, the later ones would otherwise return ten times a second. */
-    final void keepBehind(BasicAcknowledgeablePubsubMessage delivery) {
-        HandlerBackOff current = backOff;
-        if (current == null || !current.holdIfActive(delivery)) {
-            Future<Void> unused = delivery.nack();
-        }
+        return reply != Reply.TAKEN;
     }
 
     final KeyOrder order() {
@@ -272,25 +309,26 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return current != null && current.isActive();
     }
 
-    private Reply handle(BasicAcknowledgeablePubsubMessage delivery) {
-        PubsubMessage message = delivery.getPubsubMessage();
+    private Reply handle(KeyOrder keys, BasicAcknowledgeablePubsubMessage delivery) {
         HandlerBackOff current = backOff;
-        KeyOrder keys = order;
-        Throwable failure = tryOnce(message);
-        long firstFailureNs = failure == null ? 0 : runtime.nowNs();
-        // A malformed message fails on every instance, so it must neither delay others nor move the lease.
-        while (failure != null && !(failure instanceof PubSubMessageConversionException)) {
-            if (!keys.awaitRetry(message, firstFailureNs)) {
-                if (current == null || !current.failed(delivery, failure)) {
-                    return Reply.NACK;
-                }
-                subscription.holds(current.held());
-                return Reply.LATER;
-            }
-            failure = tryOnce(message);
+        long begunNs = runtime.nowNs();
+        Throwable failure = tryOnce(delivery.getPubsubMessage());
+        if (failure == null) {
+            keys.succeeded(delivery.getPubsubMessage());
+            return Reply.ACK;
         }
-        keys.settled(message);
-        return failure == null ? Reply.ACK : Reply.NACK;
+        // A malformed message fails on every instance, so it must neither delay others nor move the lease.
+        if (failure instanceof PubSubMessageConversionException) {
+            return Reply.NACK;
+        }
+        KeyOrder.Verdict verdict = keys.failed(delivery, runtime.nowNs() - begunNs);
+        if (verdict == KeyOrder.Verdict.UNORDERED) {
+            return current != null && current.failed(delivery, failure) ? Reply.LATER : Reply.NACK;
+        }
+        if (current != null) {
+            current.record(delivery, failure);
+        }
+        return verdict == KeyOrder.Verdict.TAKEN ? Reply.TAKEN : Reply.NACK;
     }
 
     /** Returns the failure, or null. Catches errors too, because Google's client would drop them without a log line. */

@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import io.leasehold.spring.integration.MessagingBeans.Activator;
 import io.leasehold.spring.integration.MessagingBeans.Adapter;
 import io.leasehold.spring.support.PubSubServer;
+import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,6 +41,15 @@ enum PubSubSetUp {
 
     MessagingInstance start(PubSubServer server, LeaseStore store, String... more) {
         return start(server, store, List.of(), more);
+    }
+
+    MessagingInstance start(PubSubServer server, LeaseStore store, StateStore states, String... more) {
+        return MessagingInstance.onPubSub(
+                server.address(),
+                store,
+                beans,
+                context -> context.registerBean(StateStore.class, () -> states),
+                Stream.concat(Stream.of(properties), Stream.of(more)).toArray(String[]::new));
     }
 
     MessagingInstance start(PubSubServer server, LeaseStore store, List<Class<?>> moreBeans, String... more) {

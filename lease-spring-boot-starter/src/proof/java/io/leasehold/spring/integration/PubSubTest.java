@@ -7,6 +7,7 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.MessageMeters;
 import io.leasehold.spring.support.PubSubServer;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,15 +31,16 @@ class PubSubTest {
     private final PubSubServer server = new PubSubServer();
 
     private final LeaseStore store = MemoryStores.lease();
+    private final StateStore states = MemoryStores.state();
 
     @ParameterizedTest
     @EnumSource
     void aHandOverFinishesTheRunningMessagesAndGivesBackTheRest(PubSubSetUp setUp, CapturedOutput output) {
-        try (MessagingInstance leader = setUp.start(server, store);
-                MessagingInstance standby = setUp.start(server, store)) {
+        try (MessagingInstance leader = setUp.start(server, store, states);
+                MessagingInstance standby = setUp.start(server, store, states)) {
             standby.work().proceed();
             List<String> published = saturate(leader);
-            assertThat(server.requestedStreams()).isEqualTo(setUp == PubSubSetUp.RECIPE ? 1 : 2);
+            assertThat(server.requestedStreams()).isOne();
 
             leader.replica().lease().stepDown();
             await().until(() -> server.openStreams() == 0);
@@ -60,8 +62,8 @@ class PubSubTest {
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BEAN_NAME", "BINDING_NAME", "RECIPE"})
     void aShutdownSendsItsLastAcknowledgements(PubSubSetUp setUp) {
-        try (MessagingInstance leader = setUp.start(server, store);
-                MessagingInstance standby = setUp.start(server, store)) {
+        try (MessagingInstance leader = setUp.start(server, store, states);
+                MessagingInstance standby = setUp.start(server, store, states)) {
             standby.work().proceed();
             List<String> published = saturate(leader);
 
@@ -78,8 +80,8 @@ class PubSubTest {
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "ERROR_CHANNEL", "MANUAL_ACK", "BINDING_NAME", "RECIPE"})
     void messagesThatOutliveTheirTermAreDeliveredAgain(PubSubSetUp setUp) {
-        try (MessagingInstance leader = setUp.start(server, store);
-                MessagingInstance standby = setUp.start(server, store)) {
+        try (MessagingInstance leader = setUp.start(server, store, states);
+                MessagingInstance standby = setUp.start(server, store, states)) {
             standby.work().proceed();
             List<String> published = saturate(leader);
 
@@ -100,8 +102,9 @@ class PubSubTest {
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "ROLE", "BINDING_NAME", "RECIPE"})
     void anEndedSubscriptionIsRestartedAndThenLeftToTheStandby(PubSubSetUp setUp) {
-        try (MessagingInstance leader = setUp.start(server, store, "lease.start-attempts=3", "lease.retry-delay=10ms");
-                MessagingInstance standby = setUp.start(server, store)) {
+        try (MessagingInstance leader =
+                        setUp.start(server, store, states, "lease.start-attempts=3", "lease.retry-delay=10ms");
+                MessagingInstance standby = setUp.start(server, store, states)) {
             Replica.restingAfterAnOffer(leader.replica().context());
             standby.work().proceed();
             await().until(() -> server.openStreams() == 1);

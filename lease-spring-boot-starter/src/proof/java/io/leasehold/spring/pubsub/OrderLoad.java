@@ -82,7 +82,7 @@ enum OrderLoad {
     }
 
     private SpringApplicationBuilder application(PubSubFeed feed, String url) {
-        // Without the property, the container's limit grows to the client's default.
+        // Without the property, the limit is automatic.
         return OrderShop.of(feed.address(), url)
                 .properties(prefetch == 1000 ? new String[0] : new String[] {PREFETCH + prefetch})
                 .properties(

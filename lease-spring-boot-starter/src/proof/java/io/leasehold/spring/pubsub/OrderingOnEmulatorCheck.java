@@ -10,12 +10,16 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.PubSubClient;
 import io.leasehold.spring.support.PubSubEmulator;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.state.StateStore;
+import io.leasehold.store.LeaseStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -26,6 +30,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
@@ -56,7 +61,6 @@ class OrderingOnEmulatorCheck {
                     throw new IllegalStateException("The database is away");
                 }
             });
-            // The first messages widen the prefetch limit, so the later ones can arrive on either stream.
             for (int from : List.of(0, 20)) {
                 IntStream.range(0, 10).forEach(key -> shop.publish("k" + key, from, from + 20));
                 await().until(() -> shop.stored.size() == 10 * (from + 20));
@@ -74,9 +78,9 @@ class OrderingOnEmulatorCheck {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
-                // The call and its retry fail, and before them the batch.
-                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
-                    shop.clock.skip(KeyOrder.RETRY_TIME);
+                // The call and its two retries fail, and before them the batch.
+                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 4 : 3)) {
+                    shop.clock.skip(KeyOrder.LONG_RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
             });
@@ -117,13 +121,13 @@ class OrderingOnEmulatorCheck {
     }
 
     @Test
-    void badMessagesHoldUpTheirKeysOnlyUntilTheyReturn() {
+    void badMessagesHoldUpTheirKeyOnlyOnce() {
         try (Shop shop = new Shop(true, false)) {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 20);
             shop.start(false, text -> {
                 if (text.endsWith("2")) {
-                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
+                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.LONG_RETRY_TIME : Duration.ZERO);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
@@ -144,13 +148,13 @@ class OrderingOnEmulatorCheck {
             shop.start(false, text -> {
                 if (text.equals("a-2")) {
                     failures.incrementAndGet();
-                    shop.clock.skip(KeyOrder.RETRY_TIME);
+                    shop.clock.skip(KeyOrder.LONG_RETRY_TIME);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
 
-            // Five deliveries, and one retry of the first.
-            await().until(() -> failures.get() == 6);
+            // Five deliveries, and two retries of the first.
+            await().until(() -> failures.get() == 7);
             assertThat(shop.stored).containsExactly("a-0", "a-1", "a-3", "a-4");
         }
     }
@@ -206,6 +210,23 @@ class OrderingOnEmulatorCheck {
         }
     }
 
+    /** The emulator sends the whole backlog at once, whatever the limit is. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void aBacklogPassesAShutdownWithoutADuplicate(boolean ordered, boolean deadLetters) {
+        try (Shop shop = new Shop(ordered, deadLetters)) {
+            IntStream.range(0, 8).forEach(key -> shop.publish("k" + key, 0, 100));
+            Replica first = shop.start(false, _ -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)));
+            await().until(() -> shop.stored.size() >= 100);
+
+            first.close();
+            shop.start(false, _ -> {});
+
+            await().until(() -> shop.stored.size() >= 800);
+            assertThat(shop.stored).doesNotHaveDuplicates();
+        }
+    }
+
     private static List<String> texts(String key, int from, int to) {
         return IntStream.range(from, to).mapToObj(number -> key + "-" + number).toList();
     }
@@ -214,6 +235,8 @@ class OrderingOnEmulatorCheck {
         final String name = "orders-" + UUID.randomUUID();
         final List<String> stored = new CopyOnWriteArrayList<>();
         final List<Replica> started = new CopyOnWriteArrayList<>();
+        final LeaseStore leases = MemoryStores.lease();
+        final StateStore states = MemoryStores.state();
         TestClock clock = TestClock.running();
 
         Shop(boolean ordered, boolean deadLetters) {
@@ -234,8 +257,12 @@ class OrderingOnEmulatorCheck {
                 texts.forEach(check);
                 stored.addAll(texts);
             };
-            Replica leader = Replica.start(MemoryStores.lease(), context -> {
+            Replica leader = Replica.start(leases, context -> {
                 clock.applyTo(context);
+                context.registerBean(StateStore.class, () -> states);
+                // A message that is on its way when its stream closes waits for this deadline.
+                TestPropertyValues.of("spring.cloud.gcp.pubsub.subscriber.max-duration-per-ack-extension=10")
+                        .applyTo(context);
                 PubSubClient.connect(context, "127.0.0.1:" + emulator.port());
                 context.registerBean("orders", PubSubListenerContainer.class, () -> {
                     PubSubTemplate template = context.getBean(PubSubTemplate.class);

@@ -162,9 +162,9 @@ class PubSubTraceTest {
                     .isNotEqualTo(SPAN);
             assertThat(spanFor(Map.of()).parentId()).isNotNull();
             await().untilAsserted(() -> assertThat(server.limits())
-                    .as("the limits behind the tracing factory")
+                    .as("the limit of a lease without a state, behind the tracing factory")
                     .map(PubSubServer.Limits::messages)
-                    .containsExactly(10L, 990L));
+                    .containsExactly(10L, 1000L));
         }
     }
 

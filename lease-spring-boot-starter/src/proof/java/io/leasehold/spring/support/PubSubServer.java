@@ -67,6 +67,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     private final Map<String, String> ids = new HashMap<>();
     private final Map<String, Map<String, String>> attributes = new HashMap<>();
     private boolean showsAttempts;
+    private boolean ignoresLimits;
     private CompletableFuture<Boolean> polls = CompletableFuture.completedFuture(true);
     private int pollRequests;
     private int deliveries;
@@ -156,6 +157,11 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
     /** As a subscription with a dead-letter policy does. */
     public synchronized void showAttempts() {
         showsAttempts = true;
+    }
+
+    /** Sends the whole backlog to the next streams, in small responses. */
+    public synchronized void ignoreLimits() {
+        ignoresLimits = true;
     }
 
     /** How often the most delivered message was delivered. */
@@ -289,6 +295,10 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
             StreamingPullResponse.Builder batch = StreamingPullResponse.newBuilder();
             for (; pull.credit > 0 && !backlog.isEmpty(); pull.credit--) {
                 batch.addReceivedMessages(next(pull));
+                if (ignoresLimits && batch.getReceivedMessagesCount() == 64) {
+                    pull.responses.onNext(batch.build());
+                    batch.clear();
+                }
             }
             if (batch.getReceivedMessagesCount() > 0) {
                 pull.responses.onNext(batch.build());
@@ -358,7 +368,7 @@ public final class PubSubServer extends SubscriberGrpc.SubscriberImplBase implem
                 denials--;
                 deny();
             } else {
-                credit = limit > 0 ? limit : Integer.MAX_VALUE;
+                credit = limit > 0 && !ignoresLimits ? limit : Integer.MAX_VALUE;
                 pulls.add(this);
                 deliver();
             }

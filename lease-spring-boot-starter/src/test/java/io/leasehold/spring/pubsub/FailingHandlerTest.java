@@ -48,6 +48,8 @@ class FailingHandlerTest {
     private Runnable duringGoodMessage = () -> {};
     private boolean deadLetterPolicy;
     private boolean recovered;
+    private int usedAttempts;
+    private Duration retryDelay = Duration.ZERO;
 
     @AutoClose
     @SuppressWarnings("NullAway.Init")
@@ -64,10 +66,20 @@ class FailingHandlerTest {
     private final class Sent {
         final String data;
         List<String> replies = List.of();
-        int attempts;
+        int attempts = usedAttempts;
+        Duration sinceNack = Duration.ZERO;
 
         Sent(String data) {
             this.data = data;
+        }
+
+        /** To be called for each step after a nack. */
+        void deliverIfDue() {
+            sinceNack = sinceNack.plus(STEP);
+            if (sinceNack.compareTo(retryDelay) >= 0) {
+                sinceNack = Duration.ZERO;
+                deliver();
+            }
         }
 
         void deliver() {
@@ -105,6 +117,46 @@ class FailingHandlerTest {
 
         assertOffered();
         assertThat(sent).allSatisfy(message -> assertThat(message.attempts).isLessThanOrEqualTo(3));
+    }
+
+    /** With a retry policy, the messages that were nacked last return only after the ttl has passed. */
+    @ParameterizedTest
+    @CsvSource({"false, 10", "true, 10", "false, 100", "true, 100"})
+    void anOutageThatEndsBeforeTheTtlDoesNotMoveTheLease(boolean deadLetters, int messages) {
+        deadLetterPolicy = deadLetters;
+        retryDelay = Duration.ofSeconds(10);
+        start();
+        sendBad(messages);
+        runFor(20);
+
+        recovered = true;
+        runFor(60);
+
+        assertUndisturbed();
+        assertThat(sent).allMatch(message -> message.replies.contains("ack"));
+    }
+
+    /** Earlier leaders have used up so many attempts. */
+    @ParameterizedTest
+    @CsvSource({"0, false", "2, false", "2, true", "3, false"})
+    void aLongerOutageMovesTheLeaseDespiteARetryPolicy(int used, boolean recovers) {
+        deadLetterPolicy = true;
+        usedAttempts = used;
+        retryDelay = Duration.ofSeconds(10);
+        start();
+        sendBad(10);
+        runFor(20);
+        recovered = recovers;
+
+        for (int second = 20; second < 60 && !pubSub.open().isEmpty(); second++) {
+            runFor(1);
+        }
+
+        if (recovers) {
+            assertUndisturbed();
+        } else {
+            assertOffered();
+        }
     }
 
     @ParameterizedTest
@@ -182,7 +234,7 @@ class FailingHandlerTest {
 
     @Test
     @Tag("slow")
-    void aFullPrefetchCostsNoAttemptIfTheMessagesBehindItFailToo() {
+    void aFullPrefetchCostsOnlyTheAttemptThatConfirmsTheOutageIfTheMessagesBehindItFailToo() {
         deadLetterPolicy = true;
         pubSub.setPrefetch(5);
         start();
@@ -198,7 +250,7 @@ class FailingHandlerTest {
             runFor(100);
         });
 
-        assertThat(sent).hasSize(5).allMatch(message -> message.attempts <= 3);
+        assertThat(sent).map(message -> message.attempts).containsExactlyInAnyOrder(3, 3, 3, 3, 4);
     }
 
     private int deliveries() {
@@ -449,14 +501,14 @@ class FailingHandlerTest {
         IntStream.rangeClosed(1, count).forEach(i -> send("-" + i));
     }
 
-    /** Delivers the nacked messages again after each step. */
+    /** Delivers the nacked messages again, by default after each step. */
     private void runFor(int seconds) {
         for (long i = 0; i < Duration.ofSeconds(seconds).dividedBy(STEP); i++) {
             step();
             if (!pubSub.open().isEmpty()) {
                 sent.stream()
                         .filter(message -> message.replies.contains("nack"))
-                        .forEach(Sent::deliver);
+                        .forEach(Sent::deliverIfDue);
             }
         }
     }

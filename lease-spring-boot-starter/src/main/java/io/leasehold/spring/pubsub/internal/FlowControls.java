@@ -1,6 +1,7 @@
 package io.leasehold.spring.pubsub.internal;
 
 import com.google.api.gax.batching.FlowControlSettings;
+import com.google.api.gax.batching.FlowController.LimitExceededBehavior;
 import com.google.api.gax.core.ExecutorProvider;
 import com.google.cloud.spring.pubsub.support.DefaultSubscriberFactory;
 import com.google.cloud.spring.pubsub.support.SubscriberFactory;
@@ -46,16 +47,50 @@ final class FlowControls extends AbstractMap<ProjectSubscriptionName, FlowContro
         NEXT.remove();
     }
 
+    /**
+     * Settings that ask the server for fewer messages than the client accepts. A server may exceed its limit, and a stop can't nack
+     * what the client hasn't read. The client reads the stream's limit from the getter, and its own from a copy.
+     */
+    static FlowControlSettings askingFor(long messages, FlowControlSettings accepted) {
+        return new FlowControlSettings() {
+            @Override
+            public Long getMaxOutstandingElementCount() {
+                return messages;
+            }
+
+            @Override
+            public @Nullable Long getMaxOutstandingRequestBytes() {
+                return accepted.getMaxOutstandingRequestBytes();
+            }
+
+            @Override
+            public LimitExceededBehavior getLimitExceededBehavior() {
+                return accepted.getLimitExceededBehavior();
+            }
+
+            @Override
+            public Builder toBuilder() {
+                return accepted.toBuilder();
+            }
+        };
+    }
+
+    /** Spring Cloud GCP's own factory, also behind the one for tracing. Null for any other. */
+    static @Nullable DefaultSubscriberFactory unwrap(SubscriberFactory factory) {
+        if (factory instanceof DefaultSubscriberFactory known) {
+            return known;
+        }
+        return PrivateFields.read(factory, "delegate") instanceof SubscriberFactory traced ? unwrap(traced) : null;
+    }
+
     @SuppressWarnings("unchecked")
     private static synchronized void install(SubscriberFactory factory) {
-        if (factory instanceof DefaultSubscriberFactory known) {
-            if (PrivateFields.read(known, "flowControlSettingsMap") instanceof Map<?, ?> map
-                    && !(map instanceof FlowControls)) {
-                known.setFlowControlSettingsMap(
-                        new FlowControls(known, (Map<ProjectSubscriptionName, FlowControlSettings>) map));
-            }
-        } else if (PrivateFields.read(factory, "delegate") instanceof SubscriberFactory traced) {
-            install(traced);
+        DefaultSubscriberFactory known = unwrap(factory);
+        if (known != null
+                && PrivateFields.read(known, "flowControlSettingsMap") instanceof Map<?, ?> map
+                && !(map instanceof FlowControls)) {
+            known.setFlowControlSettingsMap(
+                    new FlowControls(known, (Map<ProjectSubscriptionName, FlowControlSettings>) map));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.leasehold.spring.pubsub.internal;
 
+import static io.leasehold.spring.pubsub.internal.Subscription.DEFAULT_PREFETCH;
+
 import com.google.api.gax.batching.FlowControlSettings;
 import java.time.Duration;
 import java.util.Objects;
@@ -9,29 +11,44 @@ import org.jspecify.annotations.Nullable;
 /**
  * The prefetch limit from one start of a listener to its stop. Thread-safe.
  *
- * <p>Under a dead-letter policy, a stop uses up a delivery attempt of each prefetched message that it can't handle. Unless the
- * application has set a limit, the listener therefore starts with a small one, which grows once that is safe or necessary. A
- * stream's limit is fixed, and closing a stream delays the messages on their way, so each step adds a subscriber.
+ * <p>Under a dead-letter policy, a stop uses up a delivery attempt of each prefetched message that it can't handle. Only a message
+ * shows that policy, and a stream's limit is fixed by then. This class therefore measures the handler, and stores a fitting limit
+ * for the next start. Within a start, the limit changes only if it holds the handler back, or if the prefetched messages would expire.
  *
- * <p>The subscribers share the limit in bytes. Each gets half of what is left, and the last one gets all of it. The
- * limit is fixed for an adapter that overrides {@code doStart}, or whose template isn't a bean.
+ * <p>The limit is fixed if the application has set one, and for an adapter that overrides {@code doStart}, or whose template isn't a
+ * bean.
  */
 final class Prefetch implements FlowControls.Choice {
-    private static final long FIRST = 10;
+    static final long SMALLEST = 10;
 
     private static final long DEFAULT_BYTES = 100 * 1024 * 1024;
 
-    /** The first messages can be unusually fast, such as duplicates after a failover. */
-    private static final long LARGEST_FACTOR = 10;
+    /** The size of a step. The first messages can be unusually fast, such as duplicates after a failover. */
+    private static final long FACTOR = 10;
+
+    /** At the default budget, a handler that finishes fewer needs half an hour for the client's limit. Messages expire after one. */
+    private static final long FEWEST_AFFORDABLE = 3;
+
+    /** What a change of the limit means for the subscribers. */
+    enum Change {
+        NONE,
+        ADD,
+        /** Closing a stream delays the messages on their way, but the server keeps an ordering key on its stream. */
+        REPLACE
+    }
 
     private final LongSupplier nowNs;
-    private final @Nullable Duration budget;
+    private final @Nullable StoredLimit stored;
+    private final long budgetNs;
 
-    private volatile boolean growing;
+    private volatile boolean measuring;
     private boolean automatic;
-    private long limit;
-    private long step;
-    private long spareBytes;
+    private boolean nacksAreFree;
+    private boolean hasKeys;
+    private boolean unmeasured;
+    private boolean tooHigh;
+    private long limit = DEFAULT_PREFETCH;
+    private long smallest;
     private long wanted;
     private long running;
     private long finished;
@@ -41,57 +58,65 @@ final class Prefetch implements FlowControls.Choice {
     /**
      * Creates a limit that has no subscriber yet.
      *
-     * @param budget how long the handler may need for the prefetched messages; null if the limit needn't start small
+     * @param stored null if the limit is fixed
+     * @param budget how long the handler may need for the prefetched messages
      * @param batchSize the most messages in one call of the handler
      */
-    Prefetch(LongSupplier nowNs, @Nullable Duration budget, int batchSize) {
+    Prefetch(LongSupplier nowNs, @Nullable StoredLimit stored, Duration budget, int batchSize) {
         this.nowNs = nowNs;
-        this.budget = budget;
-        this.limit = Math.max(FIRST, batchSize);
+        this.stored = stored;
+        this.budgetNs = budget.toNanos();
+        this.smallest = Math.clamp(2L * batchSize, SMALLEST, DEFAULT_PREFETCH);
     }
 
     /** Spring Cloud GCP removes both default limits if any property of the flow control is set. */
     @Override
     public synchronized FlowControlSettings choose(@Nullable FlowControlSettings configured, boolean canAdd) {
-        FlowControlSettings settings = Objects.requireNonNullElseGet(
+        FlowControlSettings given = Objects.requireNonNullElseGet(
                 configured, () -> FlowControlSettings.newBuilder().build());
-        Long count = settings.getMaxOutstandingElementCount();
-        long bytes = Objects.requireNonNullElse(settings.getMaxOutstandingRequestBytes(), DEFAULT_BYTES);
-        if (!automatic && count == null && canAdd && budget != null && limit < Subscription.DEFAULT_PREFETCH) {
+        Long count = given.getMaxOutstandingElementCount();
+        if (!automatic && count == null && canAdd && stored != null) {
             automatic = true;
-            growing = true;
-            step = limit;
-            spareBytes = bytes;
+            measuring = true;
+            limit = Math.clamp(stored.load().orElse(DEFAULT_PREFETCH), smallest, DEFAULT_PREFETCH);
+            unmeasured = stored.get().isEmpty();
         }
-        if (automatic) {
-            count = step;
-            // A share in proportion to the count would leave threads idle if the messages are large.
-            bytes = growing ? spareBytes / 2 : spareBytes;
-            spareBytes -= bytes;
-        }
-        return settings.toBuilder()
-                .setMaxOutstandingElementCount(Objects.requireNonNullElse(count, Subscription.DEFAULT_PREFETCH))
-                .setMaxOutstandingRequestBytes(Math.max(1, bytes))
+        FlowControlSettings settings = given.toBuilder()
+                .setMaxOutstandingElementCount(Objects.requireNonNullElse(count, DEFAULT_PREFETCH))
+                .setMaxOutstandingRequestBytes(
+                        Objects.requireNonNullElse(given.getMaxOutstandingRequestBytes(), DEFAULT_BYTES))
                 .build();
+        return limit < DEFAULT_PREFETCH ? FlowControls.askingFor(limit, settings) : settings;
     }
 
     synchronized boolean isAutomatic() {
         return automatic;
     }
 
-    /** Whether the limit can still grow. Only then do the other methods have to be called. */
-    boolean isGrowing() {
-        return growing;
+    /** Only then do the other methods have to be called. */
+    boolean isMeasuring() {
+        return measuring;
     }
 
-    /** The subscription counts no delivery attempts, so a nack costs nothing. */
-    synchronized void nacksAreFree() {
-        wanted = Subscription.DEFAULT_PREFETCH;
+    /** One message without an attempt settles the matter, because a publisher can set that attribute too. */
+    synchronized void received(boolean hasAttempt, boolean hasKey) {
+        hasKeys |= hasKey;
+        if (stored == null || nacksAreFree) {
+            return;
+        }
+        if (!hasAttempt) {
+            nacksAreFree = true;
+            wanted = DEFAULT_PREFETCH;
+            stored.remove();
+        } else if (stored.get().isEmpty()) {
+            // The process may die before a call has ended.
+            stored.set(smallest);
+        }
     }
 
-    /** So many messages are in calls of the handler or wait for a retry. The limit must not keep others from the handler. */
+    /** So many messages are in calls of the handler or have no reply yet. The limit must not keep others from the handler. */
     synchronized void occupied(long messages) {
-        if (2 * messages >= limit) {
+        if (2 * messages > limit) {
             wanted = Math.max(wanted, 2 * limit);
         }
     }
@@ -99,12 +124,13 @@ final class Prefetch implements FlowControls.Choice {
     /** The application may be collecting messages before it acknowledges them, and so needs more of them. */
     synchronized void growIfIdleFor(Duration time) {
         if (running == 0 && nowNs.getAsLong() - changedNs >= time.toNanos()) {
-            wanted = Subscription.DEFAULT_PREFETCH;
+            wanted = DEFAULT_PREFETCH;
         }
     }
 
     synchronized void begun(int messages) {
         changeRunning(messages);
+        smallest = Math.clamp(2 * running, smallest, DEFAULT_PREFETCH);
         occupied(running);
     }
 
@@ -112,9 +138,28 @@ final class Prefetch implements FlowControls.Choice {
     synchronized void ended(int messages) {
         changeRunning(-messages);
         finished += messages;
-        if (finished >= limit && budget != null) {
-            double affordable = (double) finished * budget.toNanos() / Math.max(1, busyNs);
-            wanted = Math.max(wanted, (long) Math.min(affordable, (double) (LARGEST_FACTOR * limit)));
+        long affordable = (long) ((double) finished * budgetNs / Math.max(1, busyNs));
+        if (finished >= limit && affordable >= FACTOR * limit) {
+            wanted = Math.max(wanted, FACTOR * limit);
+        }
+        if (stored != null && !nacksAreFree) {
+            store(stored, Math.clamp(affordable, smallest, DEFAULT_PREFETCH));
+            tooHigh = unmeasured && finished >= SMALLEST && affordable < FEWEST_AFFORDABLE && wanted == 0;
+        }
+        // Older calls count less and less.
+        if (finished > 2 * DEFAULT_PREFETCH || (busyNs > 2 * budgetNs && finished > 2 * SMALLEST)) {
+            finished /= 2;
+            busyNs /= 2;
+        }
+    }
+
+    /** Each change is a commit, so it takes a factor of two, and more than the slow first calls of a new JVM. */
+    private void store(StoredLimit stored, long fitting) {
+        long last = stored.get().orElse(DEFAULT_PREFETCH);
+        boolean faster = finished >= SMALLEST && fitting >= Math.min(2 * last, DEFAULT_PREFETCH);
+        boolean slower = busyNs >= budgetNs / 5 && 2 * fitting <= last;
+        if (faster || slower) {
+            stored.set(fitting);
         }
     }
 
@@ -125,14 +170,19 @@ final class Prefetch implements FlowControls.Choice {
         running += by;
     }
 
-    /** Returns true if the caller has to add a subscriber. Each step at least doubles the limit, so that there are few. */
-    synchronized boolean grow() {
-        if (!growing || wanted < Math.min(2 * limit, Subscription.DEFAULT_PREFETCH)) {
-            return false;
+    /** Applies the observations. The caller has to create a subscriber unless there is no change. */
+    synchronized Change change() {
+        measuring = !nacksAreFree;
+        if (tooHigh) {
+            tooHigh = false;
+            unmeasured = false;
+            limit = smallest;
+            return Change.REPLACE;
         }
-        step = Math.min(wanted, Subscription.DEFAULT_PREFETCH) - limit;
-        limit += step;
-        growing = limit < Subscription.DEFAULT_PREFETCH;
-        return true;
+        if (limit >= Math.min(wanted, DEFAULT_PREFETCH)) {
+            return Change.NONE;
+        }
+        limit = Math.min(wanted, DEFAULT_PREFETCH);
+        return hasKeys && !nacksAreFree ? Change.REPLACE : Change.ADD;
     }
 }

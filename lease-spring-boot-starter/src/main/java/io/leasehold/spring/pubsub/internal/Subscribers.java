@@ -14,8 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The subscribers from one start of a listener to its stop: one for each step of its {@link Prefetch}. They stop together. Thread-safe. */
-final class Subscribers extends ApiService.Listener {
+/**
+ * The subscribers from one start of a listener to its stop. There is one, unless the {@link Prefetch} limit changes, because a
+ * stream's limit is fixed. A replaced subscriber finishes its prefetched messages. The others stop together. Thread-safe.
+ */
+final class Subscribers {
     private static final Logger LOG = LoggerFactory.getLogger(Subscribers.class);
 
     private final String subscription;
@@ -23,6 +26,9 @@ final class Subscribers extends ApiService.Listener {
     private final Prefetch prefetch;
     private final Runnable subscribeAgain;
     private final List<Subscriber> all = new CopyOnWriteArrayList<>();
+
+    /** Those that haven't been replaced. */
+    private final List<Subscriber> open = new CopyOnWriteArrayList<>();
 
     private volatile boolean stopped;
     private volatile @Nullable String failure;
@@ -50,29 +56,36 @@ final class Subscribers extends ApiService.Listener {
     void started(Subscriber subscriber) {
         FlowControls.forgetNext();
         all.add(subscriber);
-        subscriber.addListener(this, Runnable::run);
+        open.add(subscriber);
+        subscriber.addListener(new StopTogether(subscriber), Runnable::run);
         // An adapter may have stopped it before the listener was added.
         State state = subscriber.state();
         if (stopped || state == State.STOPPING || state == State.TERMINATED || state == State.FAILED) {
             stop();
         }
-        measure(unchanged -> {});
+        measure(_ -> {});
     }
 
-    /** Passes an observation to the limit, and adds a subscriber if the limit then grows. */
+    /** Passes an observation to the limit, and adds a subscriber if the limit then changes. */
     void measure(Consumer<Prefetch> observation) {
-        if (prefetch.isGrowing()) {
+        if (prefetch.isMeasuring()) {
             observation.accept(prefetch);
-            growIfDue();
+            changeIfDue();
         }
     }
 
-    private synchronized void growIfDue() {
-        if (stopped || adding || all.isEmpty() || !prefetch.grow()) {
+    private synchronized void changeIfDue() {
+        Prefetch.Change change = stopped || adding || open.isEmpty() ? Prefetch.Change.NONE : prefetch.change();
+        if (change == Prefetch.Change.NONE) {
             return;
         }
         adding = true;
         try {
+            if (change == Prefetch.Change.REPLACE) {
+                List<Subscriber> former = List.copyOf(open);
+                open.clear();
+                former.forEach(Subscriber::stopAsync);
+            }
             limitNext();
             subscribeAgain.run();
         } catch (RuntimeException e) {
@@ -84,20 +97,30 @@ final class Subscribers extends ApiService.Listener {
         }
     }
 
-    @Override
-    public void stopping(State from) {
-        stop();
-    }
-
-    @Override
-    public void failed(State from, Throwable cause) {
-        LOG.warn("A subscriber for the subscription {} has failed", subscription, cause);
-        stop();
-    }
-
-    private void stop() {
+    void stop() {
         stopped = true;
-        all.forEach(Subscriber::stopAsync);
+        open.forEach(Subscriber::stopAsync);
+    }
+
+    private final class StopTogether extends ApiService.Listener {
+        private final Subscriber subscriber;
+
+        StopTogether(Subscriber subscriber) {
+            this.subscriber = subscriber;
+        }
+
+        @Override
+        public void stopping(State from) {
+            if (open.contains(subscriber)) {
+                stop();
+            }
+        }
+
+        @Override
+        public void failed(State from, Throwable cause) {
+            LOG.warn("A subscriber for the subscription {} has failed", subscription, cause);
+            stopping(from);
+        }
     }
 
     boolean hasAutomaticLimit() {
@@ -121,7 +144,7 @@ final class Subscribers extends ApiService.Listener {
     /** Why the server has ended a subscriber, or null. */
     @Nullable
     String failure() {
-        return all.stream()
+        return open.stream()
                 .filter(each -> each.state() == State.FAILED)
                 .map(each -> "the subscription " + each.getSubscriptionNameString() + " has ended: "
                         + describe(each.failureCause()))

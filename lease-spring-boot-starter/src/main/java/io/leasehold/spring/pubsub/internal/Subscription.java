@@ -53,6 +53,7 @@ public final class Subscription {
     private final AtomicReference<@Nullable Long> stoppedAtNs = new AtomicReference<>();
 
     private volatile Subscribers subscribers;
+    private volatile StoredLimit stored;
 
     /** @param factories those that may have created the subscriber, for its limits and the {@link SubscriptionProbe} */
     public Subscription(
@@ -66,7 +67,8 @@ public final class Subscription {
         this.shutdownTimeout = ShutdownRenewals.phaseTimeout(context);
         this.factories = factories;
         this.probe = new SubscriptionProbe(runtime, factories);
-        this.subscribers = new Subscribers("", List.of(), new Prefetch(runtime::nowNs, null, 1), () -> {});
+        this.subscribers = new Subscribers("", List.of(), fixedLimit(), () -> {});
+        this.stored = new StoredLimit("", lease, runtime);
         SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
@@ -84,16 +86,22 @@ public final class Subscription {
      * To be called on the thread that then creates a subscriber, and passes it to {@link #started}.
      *
      * @param batchSize the most messages in one call of the handler
-     * @param subscribeAgain does both for a further subscriber; null if the {@link Prefetch} limit can't or needn't start small
+     * @param subscribeAgain does both for a further subscriber; null if the {@link Prefetch} limit is fixed
      */
     public void beforeSubscribe(String name, int batchSize, @Nullable Runnable subscribeAgain) {
         if (subscribers.retire()) {
-            Prefetch prefetch =
-                    new Prefetch(runtime::nowNs, subscribeAgain == null ? null : affordableTime(), batchSize);
+            stored = stored.isOf(name) ? stored : new StoredLimit(name, lease, runtime);
+            Prefetch prefetch = subscribeAgain == null
+                    ? fixedLimit()
+                    : new Prefetch(runtime::nowNs, stored, affordableTime(), batchSize);
             subscribers = new Subscribers(
                     name, factories.get(), prefetch, Objects.requireNonNullElse(subscribeAgain, () -> {}));
             subscribers.limitNext();
         }
+    }
+
+    private Prefetch fixedLimit() {
+        return new Prefetch(runtime::nowNs, null, Duration.ZERO, 1);
     }
 
     /** Stopping any subscriber of a start stops all of them. */
@@ -103,12 +111,19 @@ public final class Subscription {
         subscribers.started(started);
     }
 
+    /** Closes the streams, also those of a subscriber that is just being created. */
+    public void stop() {
+        subscribers.stop();
+    }
+
     /** Warns before the first hand-over if there is a dead-letter policy, and a fixed limit that is high. */
     public void received(PubsubMessage message) {
         probe.messageReceived();
-        if (attemptOf(message) == 0) {
-            subscribers.measure(Prefetch::nacksAreFree);
-        } else if (!warned.get()
+        boolean hasAttempt = attemptOf(message) > 0;
+        subscribers.measure(prefetch ->
+                prefetch.received(hasAttempt, !message.getOrderingKey().isEmpty()));
+        if (hasAttempt
+                && !warned.get()
                 && !subscribers.hasAutomaticLimit()
                 && subscribers.limit() != null
                 && prefetch() >= DEFAULT_PREFETCH) {
@@ -132,7 +147,7 @@ public final class Subscription {
         });
     }
 
-    /** So many messages wait for a delayed nack. */
+    /** So many messages have no reply, and are in no call. */
     public void holds(int messages) {
         subscribers.measure(prefetch -> prefetch.occupied(messages));
     }
@@ -181,7 +196,7 @@ public final class Subscription {
     }
 
     private void warnOfPrefetch() {
-        // An automatic limit starts small again on the next leader.
+        // An automatic limit is lower on the next leader.
         if (!subscribers.hasAutomaticLimit() && warned.compareAndSet(false, true)) {
             LOG.warn(
                     "Listener {} has a subscription with a dead-letter topic, and a fixed prefetch limit: {} is {}."
