@@ -9,10 +9,11 @@ import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 import org.springframework.util.function.ThrowingConsumer;
 
 /**
@@ -60,12 +61,6 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         queue.add(delivery);
     }
 
-    /** Only the failed message is retried alone. The later ones of its key return to the batches. */
-    @Override
-    boolean resume(KeyOrder keys, String key, BooleanSupplier step) {
-        return queue.addRetry(() -> step.getAsBoolean() ? keys.pollAll(key) : List.of());
-    }
-
     @Override
     synchronized void unsubscribe() {
         super.unsubscribe();
@@ -104,8 +99,12 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
     @Override
     public List<List<BasicAcknowledgeablePubsubMessage>> handleTogether(List<BasicAcknowledgeablePubsubMessage> all) {
         List<BasicAcknowledgeablePubsubMessage> batch = new ArrayList<>(all.size());
+        Set<String> ahead = new HashSet<>();
         for (BasicAcknowledgeablePubsubMessage delivery : all) {
-            if (!waitsForItsKey(delivery)) {
+            if (order().overtakes(delivery.getPubsubMessage(), ahead)) {
+                keepBehind(delivery);
+            } else {
+                ahead.add(delivery.getPubsubMessage().getMessageId());
                 batch.add(delivery);
             }
         }
@@ -162,7 +161,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
             callHandler(readable.size(), Map.of(), () -> handler.acceptWithException(values));
         }
         for (BasicAcknowledgeablePubsubMessage delivery : readable) {
-            order().succeeded(delivery.getPubsubMessage());
+            order().settled(delivery.getPubsubMessage());
             Future<Void> unused = delivery.ack();
         }
         return unreadable;

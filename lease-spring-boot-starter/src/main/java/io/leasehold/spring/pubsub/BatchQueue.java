@@ -11,11 +11,9 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
-import java.util.SequencedMap;
 import java.util.concurrent.Future;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects messages, and passes them to one call at a time in the order of their arrival. The waiting messages count towards
@@ -49,16 +47,13 @@ final class BatchQueue {
     private final int maxSize;
     private final Listener listener;
     private final LeaseRuntime runtime;
-    private final SequencedMap<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
+    private final Map<Object, BasicAcknowledgeablePubsubMessage> waiting = new LinkedHashMap<>();
 
     /** The messages that the last batch has left. */
     private final Deque<Queue<BasicAcknowledgeablePubsubMessage>> parts = new ArrayDeque<>();
 
     /** Keys of {@link #waiting}. A search of a long queue before each part could take longer than the part's call. */
     private final Queue<Object> keysAtRisk = new ArrayDeque<>();
-
-    /** Each calls the handler, and returns the messages that have waited for that call. */
-    private final Queue<Supplier<List<BasicAcknowledgeablePubsubMessage>>> retries = new ArrayDeque<>();
 
     private boolean hasWorker;
 
@@ -83,19 +78,10 @@ final class BatchQueue {
             }
             hasWorker = true;
         }
-        if (!runtime.tryRun(this::work)) {
-            work();
+        Runnable work = () -> Workers.repeat(this::callNext);
+        if (!runtime.tryRun(work)) {
+            work.run();
         }
-    }
-
-    /** Runs a retry between two batches. Returns false if there is no worker for it. */
-    synchronized boolean addRetry(Supplier<List<BasicAcknowledgeablePubsubMessage>> retry) {
-        hasWorker = hasWorker || runtime.tryRun(this::work);
-        return hasWorker && retries.add(retry);
-    }
-
-    private void work() {
-        Workers.repeat(this::callNext);
     }
 
     /** Equal for the deliveries of one message. The messages in an application's tests can have one id, or none. */
@@ -114,13 +100,8 @@ final class BatchQueue {
         return !keysAtRisk.isEmpty();
     }
 
-    /** Returns false if nothing was left. Retries and batches take turns, so that neither keeps the other from the handler. */
+    /** Returns false if no message was left. */
     private boolean callNext() {
-        var retry = takeRetry();
-        if (retry != null) {
-            Thread.interrupted();
-            putBack(retry.get());
-        }
         List<BasicAcknowledgeablePubsubMessage> batch = takeNext();
         // As in a thread pool, an interrupt of one call must not fail the next.
         Thread.interrupted();
@@ -134,26 +115,7 @@ final class BatchQueue {
                 addToFront(remaining);
             }
         }
-        return !batch.isEmpty() || hasWork();
-    }
-
-    /** A part can have later messages of the retry's ordering key. */
-    private synchronized @Nullable Supplier<List<BasicAcknowledgeablePubsubMessage>> takeRetry() {
-        return parts.isEmpty() ? retries.poll() : null;
-    }
-
-    private synchronized void putBack(List<BasicAcknowledgeablePubsubMessage> earlier) {
-        for (BasicAcknowledgeablePubsubMessage delivery : earlier.reversed()) {
-            Object key = keyOf(delivery.getPubsubMessage());
-            BasicAcknowledgeablePubsubMessage again = waiting.get(key);
-            waiting.putFirst(key, again == null ? delivery : RepeatedDelivery.of(delivery, again));
-        }
-    }
-
-    /** Lets the worker end if it has nothing to do. */
-    private synchronized boolean hasWork() {
-        hasWorker = !waiting.isEmpty() || !retries.isEmpty();
-        return hasWorker;
+        return !batch.isEmpty();
     }
 
     static List<List<BasicAcknowledgeablePubsubMessage>> oneByOne(List<BasicAcknowledgeablePubsubMessage> deliveries) {
@@ -180,6 +142,7 @@ final class BatchQueue {
         while (!keysAtRisk.isEmpty() && !waiting.containsKey(keysAtRisk.element())) {
             keysAtRisk.remove();
         }
+        hasWorker = !next.isEmpty();
         return next;
     }
 

@@ -102,17 +102,8 @@ final class HandlerBackOff {
         }
     }
 
-    /** Records the failure. Returns true if the message is held. Otherwise the caller has to nack it. */
+    /** Returns true if the message is held. Otherwise the caller has to nack it. */
     synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
-        boolean holds = record(delivery, failure);
-        if (holds) {
-            hold(delivery);
-        }
-        return holds;
-    }
-
-    /** Only records the failure. Returns true if it belongs to a back-off. */
-    synchronized boolean record(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
         long nowNs = runtime.nowNs();
         if ((nowNs - lastFailingNs) / LONGEST_WAIT_TTLS > ttlNs) {
             reset();
@@ -134,7 +125,19 @@ final class HandlerBackOff {
             sinceNs = nowNs;
             pauseNs = Math.max(1, lease.settings().retryDelay().toNanos());
         }
+        if (isActive()) {
+            hold(delivery);
+        }
         return isActive();
+    }
+
+    /** Like {@link #failed}, for a message that is nacked to keep its place behind a failed one. */
+    synchronized boolean holdIfActive(BasicAcknowledgeablePubsubMessage delivery) {
+        if (closed || !isActive()) {
+            return false;
+        }
+        hold(delivery);
+        return true;
     }
 
     synchronized int held() {

@@ -15,14 +15,13 @@ import io.leasehold.spring.internal.listener.RetryingContainer;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.StarterSwitch;
 import io.leasehold.spring.internal.work.LeaderContext;
-import io.leasehold.spring.pubsub.internal.ClientThreads;
 import io.leasehold.spring.pubsub.internal.Subscription;
 import io.leasehold.store.LeaseConfigurationException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -45,9 +44,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         ACK,
         NACK,
         /** The back-off nacks the message. */
-        LATER,
-        /** The order of its key has the message. */
-        TAKEN
+        LATER
     }
 
     private final PubSubTemplate template;
@@ -70,7 +67,6 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     private volatile @Nullable MessageObserver observer;
 
     private volatile KeyOrder order;
-    private volatile ClientThreads threads;
 
     PubSubListener(Owner owner, Payloads<?> payloads, ThrowingConsumer<PubsubMessage> handler) {
         super(owner.name(), owner.container());
@@ -82,13 +78,12 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         this.context = owner.context();
         this.runtime = LeaseRuntime.of(context);
         this.log = new FailureLog(owner.name(), runtime);
-        this.threads = new ClientThreads(template, subscriptionName);
+        this.order = new KeyOrder(runtime);
         this.subscription = new Subscription(
                 owner.name(),
                 this::lease,
                 context,
                 () -> Stream.ofNullable(template.getSubscriberFactory()).toList());
-        this.order = new KeyOrder(runtime, this::backsOff, this::resume);
     }
 
     boolean followsLease() {
@@ -112,8 +107,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         // No SetupCheck has run if the starter is turned off.
         checks.forEach(Runnable::run);
         subscription.beforeStart();
-        threads = new ClientThreads(template, subscriptionName);
-        order = new KeyOrder(runtime, this::backsOff, this::resume);
+        order = new KeyOrder(runtime);
         if (followsLease) {
             backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);
             observer = context.getBeanProvider(MessageObserver.class).getIfUnique();
@@ -224,11 +218,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
 
     /** Called on a thread of Google's client. */
     void dispatch(BasicAcknowledgeablePubsubMessage delivery) {
-        if (order.isOrdered()) {
-            threads.runHere(() -> handleAlone(delivery));
-        } else {
-            handleAlone(delivery);
-        }
+        handleAlone(delivery);
     }
 
     public final boolean accepts(BasicAcknowledgeablePubsubMessage delivery) {
@@ -236,63 +226,30 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
-        if (!waitsForItsKey(delivery)) {
-            handleInTurn(order, delivery);
+        if (order.overtakes(delivery.getPubsubMessage(), Set.of())) {
+            keepBehind(delivery);
+            return;
         }
-    }
-
-    /** Returns true if the message has to wait for an earlier one of its ordering key. */
-    final boolean waitsForItsKey(BasicAcknowledgeablePubsubMessage delivery) {
-        boolean waits = order.enqueue(delivery);
-        if (waits) {
-            countHeld();
-        }
-        return waits;
-    }
-
-    private void countHeld() {
-        HandlerBackOff current = backOff;
-        subscription.holds(order.waiting() + (current == null ? 0 : current.held()));
-    }
-
-    /** Goes on with the queue of an ordering key. Each message is a task of its own, so that the other keys get their turns. */
-    private boolean resume(KeyOrder keys, String key) {
-        return resume(keys, key, () -> {
-            BasicAcknowledgeablePubsubMessage next = keys.poll(key);
-            return next != null && handleInTurn(keys, next);
-        });
-    }
-
-    /**
-     * Runs the next step of a key's queue on another thread. Returns false if there is none.
-     *
-     * @param step returns true if the key's next message may follow
-     */
-    boolean resume(KeyOrder keys, String key, BooleanSupplier step) {
-        return threads.tryRun(() -> {
-            if (step.getAsBoolean()) {
-                keys.resume(key);
-            }
-        });
-    }
-
-    /** Returns false if the key's next message must not follow. */
-    private boolean handleInTurn(KeyOrder keys, BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
-                reply = handle(keys, delivery);
+                reply = handle(delivery);
             }
         } catch (NotHolderException refused) {
             // The guard has logged and counted it.
         } finally {
-            if (reply == Reply.ACK || reply == Reply.NACK) {
+            if (reply != Reply.LATER) {
                 Future<Void> unused = reply == Reply.ACK ? delivery.ack() : delivery.nack();
-            } else {
-                countHeld();
             }
         }
-        return reply != Reply.TAKEN;
+    }
+
+    /** While the back-off holds a key's failed message, the later ones would otherwise return ten times a second. */
+    final void keepBehind(BasicAcknowledgeablePubsubMessage delivery) {
+        HandlerBackOff current = backOff;
+        if (current == null || !current.holdIfActive(delivery)) {
+            Future<Void> unused = delivery.nack();
+        }
     }
 
     final KeyOrder order() {
@@ -309,26 +266,25 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         return current != null && current.isActive();
     }
 
-    private Reply handle(KeyOrder keys, BasicAcknowledgeablePubsubMessage delivery) {
+    private Reply handle(BasicAcknowledgeablePubsubMessage delivery) {
+        PubsubMessage message = delivery.getPubsubMessage();
         HandlerBackOff current = backOff;
-        long begunNs = runtime.nowNs();
-        Throwable failure = tryOnce(delivery.getPubsubMessage());
-        if (failure == null) {
-            keys.succeeded(delivery.getPubsubMessage());
-            return Reply.ACK;
-        }
+        KeyOrder keys = order;
+        Throwable failure = tryOnce(message);
+        long firstFailureNs = failure == null ? 0 : runtime.nowNs();
         // A malformed message fails on every instance, so it must neither delay others nor move the lease.
-        if (failure instanceof PubSubMessageConversionException) {
-            return Reply.NACK;
+        while (failure != null && !(failure instanceof PubSubMessageConversionException)) {
+            if (!keys.awaitRetry(message, firstFailureNs)) {
+                if (current == null || !current.failed(delivery, failure)) {
+                    return Reply.NACK;
+                }
+                subscription.holds(current.held());
+                return Reply.LATER;
+            }
+            failure = tryOnce(message);
         }
-        KeyOrder.Verdict verdict = keys.failed(delivery, runtime.nowNs() - begunNs);
-        if (verdict == KeyOrder.Verdict.UNORDERED) {
-            return current != null && current.failed(delivery, failure) ? Reply.LATER : Reply.NACK;
-        }
-        if (current != null) {
-            current.record(delivery, failure);
-        }
-        return verdict == KeyOrder.Verdict.TAKEN ? Reply.TAKEN : Reply.NACK;
+        keys.settled(message);
+        return failure == null ? Reply.ACK : Reply.NACK;
     }
 
     /** Returns the failure, or null. Catches errors too, because Google's client would drop them without a log line. */

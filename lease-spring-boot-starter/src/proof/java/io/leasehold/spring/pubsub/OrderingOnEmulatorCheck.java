@@ -78,9 +78,9 @@ class OrderingOnEmulatorCheck {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
-                // The call and its two retries fail, and before them the batch.
-                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 4 : 3)) {
-                    shop.clock.skip(KeyOrder.LONG_RETRY_TIME);
+                // The call and its retry fail, and before them the batch.
+                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
+                    shop.clock.skip(KeyOrder.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
             });
@@ -121,13 +121,13 @@ class OrderingOnEmulatorCheck {
     }
 
     @Test
-    void badMessagesHoldUpTheirKeyOnlyOnce() {
+    void badMessagesHoldUpTheirKeysOnlyUntilTheyReturn() {
         try (Shop shop = new Shop(true, false)) {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 20);
             shop.start(false, text -> {
                 if (text.endsWith("2")) {
-                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.LONG_RETRY_TIME : Duration.ZERO);
+                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
@@ -148,13 +148,13 @@ class OrderingOnEmulatorCheck {
             shop.start(false, text -> {
                 if (text.equals("a-2")) {
                     failures.incrementAndGet();
-                    shop.clock.skip(KeyOrder.LONG_RETRY_TIME);
+                    shop.clock.skip(KeyOrder.RETRY_TIME);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
 
-            // Five deliveries, and two retries of the first.
-            await().until(() -> failures.get() == 7);
+            // Five deliveries, and one retry of the first.
+            await().until(() -> failures.get() == 6);
             assertThat(shop.stored).containsExactly("a-0", "a-1", "a-3", "a-4");
         }
     }

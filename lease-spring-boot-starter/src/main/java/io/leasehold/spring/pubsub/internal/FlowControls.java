@@ -75,22 +75,16 @@ final class FlowControls extends AbstractMap<ProjectSubscriptionName, FlowContro
         };
     }
 
-    /** Spring Cloud GCP's own factory, also behind the one for tracing. Null for any other. */
-    static @Nullable DefaultSubscriberFactory unwrap(SubscriberFactory factory) {
-        if (factory instanceof DefaultSubscriberFactory known) {
-            return known;
-        }
-        return PrivateFields.read(factory, "delegate") instanceof SubscriberFactory traced ? unwrap(traced) : null;
-    }
-
     @SuppressWarnings("unchecked")
     private static synchronized void install(SubscriberFactory factory) {
-        DefaultSubscriberFactory known = unwrap(factory);
-        if (known != null
-                && PrivateFields.read(known, "flowControlSettingsMap") instanceof Map<?, ?> map
-                && !(map instanceof FlowControls)) {
-            known.setFlowControlSettingsMap(
-                    new FlowControls(known, (Map<ProjectSubscriptionName, FlowControlSettings>) map));
+        if (factory instanceof DefaultSubscriberFactory known) {
+            if (PrivateFields.read(known, "flowControlSettingsMap") instanceof Map<?, ?> map
+                    && !(map instanceof FlowControls)) {
+                known.setFlowControlSettingsMap(
+                        new FlowControls(known, (Map<ProjectSubscriptionName, FlowControlSettings>) map));
+            }
+        } else if (PrivateFields.read(factory, "delegate") instanceof SubscriberFactory traced) {
+            install(traced);
         }
     }
 

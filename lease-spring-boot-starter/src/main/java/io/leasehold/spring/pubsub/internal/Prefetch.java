@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Under a dead-letter policy, a stop uses up a delivery attempt of each prefetched message that it can't handle. Only a message
  * shows that policy, and a stream's limit is fixed by then. This class therefore measures the handler, and stores a fitting limit
- * for the next start. Within a start, the limit changes only if it holds the handler back, or if the prefetched messages would expire.
+ * for the next start. Within a start, the limit changes only if it holds the handler back, or if prefetched messages would keep expiring.
  *
  * <p>The limit is fixed if the application has set one, and for an adapter that overrides {@code doStart}, or whose template isn't a
  * bean.
@@ -26,7 +26,10 @@ final class Prefetch implements FlowControls.Choice {
     /** The size of a step. The first messages can be unusually fast, such as duplicates after a failover. */
     private static final long FACTOR = 10;
 
-    /** At the default budget, a handler that finishes fewer needs half an hour for the client's limit. Messages expire after one. */
+    /**
+     * At the default budget, a handler that finishes fewer needs half an hour for the client's limit. A message expires after an
+     * hour, and a stream that stayed open would fetch as many again.
+     */
     private static final long FEWEST_AFFORDABLE = 3;
 
     /** What a change of the limit means for the subscribers. */
