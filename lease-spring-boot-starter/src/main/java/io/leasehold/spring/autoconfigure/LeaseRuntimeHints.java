@@ -76,8 +76,6 @@ final class LeaseRuntimeHints implements RuntimeHintsRegistrar {
             "org.springframework.data.redis.stream.StreamPollTask#pollState",
             "org.springframework.data.redis.stream.StreamPollTask#readFunction",
             "org.springframework.data.redis.stream.StreamPollTask$PollState#consumer",
-            "org.springframework.integration.amqp.inbound.AmqpInboundChannelAdapter#messageListenerContainer",
-            "org.springframework.integration.amqp.inbound.AmqpInboundGateway#messageListenerContainer",
             "org.springframework.integration.endpoint.AbstractPollingEndpoint#adviceChain",
             "org.springframework.integration.endpoint.AbstractPollingEndpoint#taskExecutor",
             "org.springframework.integration.feed.inbound.FeedEntryMessageSource#entries",

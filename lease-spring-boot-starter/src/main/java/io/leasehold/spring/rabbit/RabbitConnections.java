@@ -29,7 +29,6 @@ import org.springframework.context.ApplicationListener;
  */
 final class RabbitConnections implements ContainerConnections, ApplicationListener<AmqpEvent> {
     private final Map<AbstractMessageListenerContainer, Consumers> containers = new WeakHashMap<>();
-    private final Map<Object, RepeatedReturns> returns = new WeakHashMap<>();
     private final RabbitQueues queues;
 
     RabbitConnections(RabbitQueues queues) {
@@ -77,25 +76,11 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
         return consumers != null && consumers.areLost();
     }
 
-    /** An adapter doesn't pass the count of returns on, so it is read in the container. */
-    @Override
-    public void prepareStop(Object candidate, ApplicationContext context) {
-        if (candidate instanceof AbstractMessageListenerContainer container) {
-            container.addAfterReceivePostProcessors(returnsOf(container, context));
-        }
-    }
-
-    private synchronized RepeatedReturns returnsOf(Object container, ApplicationContext context) {
-        return returns.computeIfAbsent(
-                container, _ -> new RepeatedReturns(LeaseRuntime.of(context), ShutdownRenewals.phaseTimeout(context)));
-    }
-
     @Override
     public EndpointStop stopOf(Object container, ApplicationContext context) {
         return new RabbitStop(
                 (AbstractMessageListenerContainer) container,
                 this,
-                returnsOf(container, context),
                 ShutdownRenewals.phaseTimeout(context),
                 LeaseRuntime.of(context));
     }

@@ -40,7 +40,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
     private final AbstractMessageListenerContainer container;
     private final ConsumerFailures failures;
     private final RabbitConnections connections;
-    private final RepeatedReturns returns;
     private final RabbitStop stop;
     private final AtomicBoolean justStarted = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
@@ -57,8 +56,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         this.container = container;
         this.failures = failures;
         this.connections = connections;
-        this.returns = new RepeatedReturns(runtime, phaseTimeout);
-        this.stop = new RabbitStop(container, connections, returns, phaseTimeout, runtime);
+        this.stop = new RabbitStop(container, connections, phaseTimeout, runtime);
     }
 
     @Override
@@ -180,10 +178,9 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         }
     }
 
-    /** Requeues a prefetched message once a stop has begun, unless a quorum queue would soon drop it. */
-    private void requireNotStopping(Message message) {
-        returns.received(message);
-        if (!container.isActive() && !returns.handlesNext(lease())) {
+    /** Requeues a prefetched message once a stop has begun. */
+    private void requireNotStopping() {
+        if (!container.isActive()) {
             throw new ImmediateRequeueAmqpException("Listener " + name() + " is being stopped");
         }
     }
@@ -193,14 +190,16 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
      * exposes neither its prefetch nor the queue's delivery limit, so they can't be checked at startup.
      */
     private void warnOfReturns(Message message) {
-        long count = RepeatedReturns.countOf(message);
-        if (justStarted.getAndSet(false) && count > 1 && warned.compareAndSet(false, true)) {
+        if (justStarted.getAndSet(false)
+                && message.getMessageProperties().getHeaders().get("x-delivery-count") instanceof Number returns
+                && returns.longValue() > 1
+                && warned.compareAndSet(false, true)) {
             LOG.warn(
                     "Listener {} received a first message that was requeued {} times. Each hand-over requeues the"
                             + " prefetched messages, 250 by default, and a quorum queue drops or dead-letters them at"
                             + " its delivery-limit. Set spring.rabbitmq.listener.{}.prefetch to 1, or raise that limit",
                     name(),
-                    count,
+                    returns,
                     container instanceof SimpleMessageListenerContainer ? "simple" : "direct");
         }
     }
@@ -213,7 +212,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
             try {
                 container.admit();
                 container.leave();
-                container.requireNotStopping(message);
+                container.requireNotStopping();
             } catch (ImmediateRequeueAmqpException refused) {
                 container.stop.awaitCancelledConsumers();
                 throw refused;

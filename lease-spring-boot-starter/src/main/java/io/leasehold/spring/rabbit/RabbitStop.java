@@ -34,21 +34,18 @@ final class RabbitStop implements EndpointStop {
     private final RabbitConnections connections;
     private final Duration phaseTimeout;
     private final LeaseRuntime runtime;
-    private final RepeatedReturns returns;
     private @Nullable Long firstReturnNs;
     private boolean stopping;
 
     RabbitStop(
             AbstractMessageListenerContainer container,
             RabbitConnections connections,
-            RepeatedReturns returns,
             Duration phaseTimeout,
             LeaseRuntime runtime) {
         this.container = container;
         this.connections = connections;
         this.phaseTimeout = phaseTimeout;
         this.runtime = runtime;
-        this.returns = returns;
     }
 
     /** A context that stops or pauses reaches the container before the starter. */
@@ -60,10 +57,9 @@ final class RabbitStop implements EndpointStop {
 
     /** Returns when the consumers have ended, or their channels were lost or closed at the timeout. */
     void stop(LeaderLease lease, boolean handlesMessages) {
-        returns.beginStop();
         if (container instanceof SimpleMessageListenerContainer simple) {
             // This returns the messages in their order, before the stop ends. With siblings, they would go to those.
-            container.setForceStop(simple.getActiveConsumerCount() == 1 && !returns.isAtRisk());
+            container.setForceStop(simple.getActiveConsumerCount() == 1);
         }
         Runnable stop = () -> stopWithin(container, timeToFinish(lease), handlesMessages);
         List<DirectConsumer> consumers = connections.consumersOf(container);
@@ -83,31 +79,17 @@ final class RabbitStop implements EndpointStop {
         }
     }
 
-    /**
-     * An endpoint's container handles its prefetched messages during a stop. They get only Spring AMQP's default time, unless they
-     * were returned repeatedly.
-     */
+    /** An endpoint's container handles its prefetched messages during a stop. They get only Spring AMQP's default time. */
     @Override
     public void stop(Lifecycle endpoint, LeaderLease lease, boolean handlesMessages, ApplicationContext context) {
         // A closing context waits for the endpoint's lock, whatever its own timeout is.
         boolean closing = context instanceof ConfigurableApplicationContext configurable && configurable.isClosed();
-        returns.reset();
-        returns.beginStop();
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        Runnable requeueIfDue = () -> {
-            if (!returns.handlesNext(lease)) {
-                requeuePrefetched();
-                ended.complete(null);
-            }
-        };
-        Future<?> alarm = runtime.runAfter(
-                MIN_TIMEOUT.toNanos(), () -> runtime.repeat(requeueIfDue, LeaseRuntime.POLL_INTERVAL, ended));
+        Future<?> alarm = runtime.runAfter(MIN_TIMEOUT.toNanos(), this::requeuePrefetched);
         try {
             applyDefaults();
             stopWithin(endpoint, closing ? phaseTimeout : timeToFinish(lease), handlesMessages);
         } finally {
             alarm.cancel(false);
-            ended.complete(null);
         }
     }
 
@@ -164,7 +146,6 @@ final class RabbitStop implements EndpointStop {
     /** Returns false if the previous stop still waits for its client. */
     synchronized boolean beforeStart() {
         firstReturnNs = null;
-        returns.reset();
         return !stopping;
     }
 

@@ -14,10 +14,6 @@
  * <p>A direct container, or one with several consumers, holds its prefetched messages for up to a second while it
  * cancels the consumers. A simple container notices a stop only after its receive timeout, one second by default.
  *
- * <p>A quorum queue counts each return against its delivery limit. A hand-over, a pause or a shutdown therefore handles
- * the prefetched messages that were returned three times. It has two thirds of the shorter of the step-down and
- * shutdown timeouts for that, and returns the rest.
- *
  * <p>If a message fails during a hand-over, its channel is closed, and its remaining retries are refused. They go on
  * while the term lasts with an auto-delete queue, because they have the only copy. They also go on with the mode
  * {@code MANUAL}, because the listener may have acknowledged the message. With message ids,

@@ -383,7 +383,6 @@ class RabbitOutageTest {
                             : new SimpleRabbitListenerContainerFactory();
             factory.setConnectionFactory(connections);
             factory.setRecoveryInterval(200L);
-            factory.setPrefetchCount(settings.getProperty("prefetch", Integer.class, 250));
             return factory;
         }
 
@@ -426,9 +425,7 @@ class RabbitOutageTest {
     static class Flow {
         @Bean
         IntegrationFlow orders(ConnectionFactory connections, Environment settings, Work work) {
-            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue"))
-                            .configureContainer(container ->
-                                    container.prefetchCount(settings.getProperty("prefetch", Integer.class, 250))))
+            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue")))
                     .handle(message -> work.store((String) message.getPayload()))
                     .get();
         }

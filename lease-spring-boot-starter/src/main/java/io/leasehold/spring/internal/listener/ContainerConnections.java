@@ -28,7 +28,4 @@ public interface ContainerConnections {
     default @Nullable EndpointStop stopOf(Object container, ApplicationContext context) {
         return null;
     }
-
-    /** To be called once for an endpoint's container, before it starts. Ignores the containers of other technologies. */
-    default void prepareStop(Object candidate, ApplicationContext context) {}
 }
