@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
@@ -77,16 +78,18 @@ final class PubSubEndpoint extends InboundEndpoint {
 
     @Override
     boolean send(MessageChannel channel, Message<?> message, long timeout) {
-        Runnable endCall = subscription.beginCall(1);
+        Consumer<Boolean> endCall = subscription.beginCall(1);
+        boolean sent = false;
         try {
-            return super.send(channel, message, timeout);
+            sent = super.send(channel, message, timeout);
+            return sent;
         } catch (RuntimeException e) {
             if (adapter.getAckMode() == AckMode.AUTO_ACK) {
                 subscription.holds(unanswered.incrementAndGet());
             }
             throw e;
         } finally {
-            endCall.run();
+            endCall.accept(sent);
             if (adapter.getAckMode() == AckMode.MANUAL) {
                 subscription.growIfIdle();
             }

@@ -224,12 +224,24 @@ final class HandlerBackOff {
         long ttls = (runtime.nowNs() - sinceNs) / ttlNs;
         return failing.size() < OUTAGE
                 ? retried < Math.min(held.size(), ttls)
-                : retried < held.size() && ttls > 0 && !isConfirmed();
+                : ttls > 0 && !isConfirmed() && canConfirm();
     }
 
     /** Whether a call has failed a ttl after the back-off began. A nack shows nothing, because its message can take a minute to return. */
     private boolean isConfirmed() {
         return lastFailureNs - sinceNs >= ttlNs;
+    }
+
+    /**
+     * False if no held message has an attempt to spare. The nack of an ordered message may have no effect, because an earlier nack has
+     * already made the server deliver it again.
+     */
+    private boolean canConfirm() {
+        return held.isEmpty()
+                || (attemptOf(leastTried()) <= OWN_ATTEMPTS
+                        && held.stream()
+                                .allMatch(each ->
+                                        each.getPubsubMessage().getOrderingKey().isEmpty()));
     }
 
     private long longestPauseNs() {
@@ -247,9 +259,8 @@ final class HandlerBackOff {
      */
     synchronized @Nullable String poll() {
         retryIfDue();
-        boolean hasNoAttemptToConfirm = !held.isEmpty() && attemptOf(leastTried()) > OWN_ATTEMPTS;
         boolean lasts = failing.size() >= OUTAGE
-                && (isConfirmed() || (hasNoAttemptToConfirm && lastFailingNs - sinceNs >= ttlNs))
+                && (isConfirmed() || (!canConfirm() && lastFailingNs - sinceNs >= ttlNs))
                 && runtime.nowNs() - lastFailingNs < 2 * ttlNs;
         return lasts
                 ? "has handled no message for " + LeaseClock.seconds(ttlNs) + ": " + failures

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -314,15 +315,17 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         HandlerBackOff current = backOff;
         boolean afterFailures = current != null && current.hasFailures();
         MessageObserver observing = observer;
-        Runnable endCall = subscription.beginCall(messages);
+        Consumer<Boolean> endCall = subscription.beginCall(messages);
+        boolean succeeded = false;
         try {
             if (observing == null) {
                 call.run();
             } else {
                 observing.observe(lease().settings().name(), name(), attributes, call);
             }
+            succeeded = true;
         } finally {
-            endCall.run();
+            endCall.accept(succeeded);
         }
         LeaderContext.current().requireComplete();
         ContainerAdapter.countsOf(this).countHandled(messages);

@@ -162,12 +162,27 @@ class PubSubPrefetchTest {
         }
     }
 
+    /** The outage may go on, and cost each message that the next leader prefetches an attempt. */
+    @Test
+    void theLeaderAfterAnOutageBeginsWithTheSmallestLimit() {
+        afterALeaderThatStored("1000");
+        server.publish(50);
+        try (MessagingInstance leader = start(PubSubSetUp.CONTAINER)) {
+            leader.work().beforeStoring = () -> {
+                throw new IllegalStateException("The database is away");
+            };
+            leader.work().proceed();
+
+            awaitStored(leader, List.of("10"));
+        }
+    }
+
     /** As Google's emulator does. A message that the client hasn't read would wait for its deadline. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aStopReturnsTheBacklogOfAServerThatIgnoresTheLimit(boolean smallLimit) {
         if (smallLimit) {
-            afterASlowLeader("10");
+            afterALeaderThatStored("10");
         }
         server.ignoreLimits();
         server.publish(800);
@@ -239,7 +254,7 @@ class PubSubPrefetchTest {
     @ParameterizedTest
     @CsvSource({"many, 10", "-5, 10", "0, 10", "40, 40", "999999999, 1000"})
     void aDamagedLimitIsClamped(String text, long limit) {
-        afterASlowLeader(text);
+        afterALeaderThatStored(text);
         try (MessagingInstance _ = start(PubSubSetUp.CONTAINER)) {
             await().until(() -> prefetch() == limit);
         }
@@ -247,7 +262,7 @@ class PubSubPrefetchTest {
 
     @Test
     void eachOfManyThreadsGetsASlowMessage() {
-        afterASlowLeader("10");
+        afterALeaderThatStored("10");
         server.publish(1000);
         try (MessagingInstance leader = start(PubSubSetUp.CONTAINER, SUBSCRIBER + "executor-threads=32")) {
             await().until(() -> leader.work().begun.get() == 32 && prefetch() == 80);
@@ -256,7 +271,7 @@ class PubSubPrefetchTest {
 
     @Test
     void anAdapterThatCollectsSlowMessagesGetsAllThatItWaitsFor() {
-        afterASlowLeader("10");
+        afterALeaderThatStored("10");
         server.publish(100);
         try (MessagingInstance leader = MessagingInstance.onPubSub(
                 server.address(),
@@ -319,7 +334,7 @@ class PubSubPrefetchTest {
     /** The back-off holds them, so they would fill a small limit. */
     @Test
     void manySlowFailuresKeepNoGoodMessageOut() {
-        afterASlowLeader("10");
+        afterALeaderThatStored("10");
         server.publish(30);
         server.publish("good");
         try (MessagingInstance leader =
@@ -351,7 +366,7 @@ class PubSubPrefetchTest {
 
     @Test
     void theApplicationsOwnSubscriberKeepsTheClientsLimits() {
-        afterASlowLeader("10");
+        afterALeaderThatStored("10");
         try (MessagingInstance leader = start(PubSubSetUp.CONTAINER)) {
             await().until(() -> server.openStreams() == 1);
 
@@ -366,7 +381,7 @@ class PubSubPrefetchTest {
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BEAN_NAME"})
     void aListenerStartsAgainIfTheServerEndsItsSecondSubscriber(PubSubSetUp setUp) {
-        afterASlowLeader("100");
+        afterALeaderThatStored("100");
         server.publish(1000);
         try (MessagingInstance leader = start(setUp)) {
             leader.work().proceed();
@@ -378,7 +393,7 @@ class PubSubPrefetchTest {
         }
     }
 
-    private void afterASlowLeader(String limit) {
+    private void afterALeaderThatStored(String limit) {
         server.showAttempts();
         store(limit);
     }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Under a dead-letter policy, a stop uses up a delivery attempt of each prefetched message that it can't handle. Only a message
  * shows that policy, and a stream's limit is fixed by then. This class therefore measures the handler, and stores a fitting limit
- * for the next start. Within a start, the limit changes only if it holds the handler back, or if prefetched messages would keep expiring.
+ * for the next start. Within a start, the limit changes only if it holds the handler back, or if prefetched messages would keep
+ * expiring.
  *
  * <p>The limit is fixed if the application has set one, and for an adapter that overrides {@code doStart}, or whose template isn't a
  * bean.
@@ -31,6 +32,9 @@ final class Prefetch implements FlowControls.Choice {
      * hour, and a stream that stayed open would fetch as many again.
      */
     private static final long FEWEST_AFFORDABLE = 3;
+
+    /** How long the stored limit stays the smallest, so that occasional failures cause few commits. */
+    private static final Duration AFTER_FAILURES = Duration.ofMinutes(1);
 
     /** What a change of the limit means for the subscribers. */
     enum Change {
@@ -51,6 +55,12 @@ final class Prefetch implements FlowControls.Choice {
     private boolean unmeasured;
     private boolean tooHigh;
     private long limit = DEFAULT_PREFETCH;
+
+    /** The limit of the oldest open stream, on which the server keeps its ordering keys. */
+    private long narrowest = DEFAULT_PREFETCH;
+
+    private boolean tooNarrow;
+    private @Nullable Long failedNs;
     private long smallest;
     private long wanted;
     private long running;
@@ -82,6 +92,7 @@ final class Prefetch implements FlowControls.Choice {
             automatic = true;
             measuring = true;
             limit = Math.clamp(stored.load().orElse(DEFAULT_PREFETCH), smallest, DEFAULT_PREFETCH);
+            narrowest = limit;
             unmeasured = stored.get().isEmpty();
         }
         FlowControlSettings settings = given.toBuilder()
@@ -124,6 +135,18 @@ final class Prefetch implements FlowControls.Choice {
         }
     }
 
+    /**
+     * So many failed messages have no reply yet. The failures may go on under the next leader, and would cost each message that it
+     * prefetches an attempt. It therefore begins with the smallest limit.
+     */
+    synchronized void failed(long messages) {
+        occupied(messages);
+        if (stored != null && !nacksAreFree) {
+            failedNs = nowNs.getAsLong();
+            stored.set(smallest);
+        }
+    }
+
     /** The application may be collecting messages before it acknowledges them, and so needs more of them. */
     synchronized void growIfIdleFor(Duration time) {
         if (running == 0 && nowNs.getAsLong() - changedNs >= time.toNanos()) {
@@ -138,14 +161,21 @@ final class Prefetch implements FlowControls.Choice {
     }
 
     /** The rate counts only the time in which the handler was busy, because a quiet subscription can get a backlog. */
-    synchronized void ended(int messages) {
+    synchronized void ended(int messages, boolean succeeded) {
         changeRunning(-messages);
         finished += messages;
         long affordable = (long) ((double) finished * budgetNs / Math.max(1, busyNs));
         if (finished >= limit && affordable >= FACTOR * limit) {
             wanted = Math.max(wanted, FACTOR * limit);
         }
-        if (stored != null && !nacksAreFree) {
+        if (failedNs != null && nowNs.getAsLong() - failedNs >= AFTER_FAILURES.toNanos()) {
+            failedNs = null;
+        }
+        if (stored != null && !nacksAreFree && succeeded && failedNs == null) {
+            tooNarrow = hasKeys
+                    && narrowest < DEFAULT_PREFETCH
+                    && finished >= narrowest
+                    && affordable >= FACTOR * narrowest;
             store(stored, Math.clamp(affordable, smallest, DEFAULT_PREFETCH));
             tooHigh = unmeasured && finished >= SMALLEST && affordable < FEWEST_AFFORDABLE && wanted == 0;
         }
@@ -180,12 +210,16 @@ final class Prefetch implements FlowControls.Choice {
             tooHigh = false;
             unmeasured = false;
             limit = smallest;
+            narrowest = limit;
             return Change.REPLACE;
         }
-        if (limit >= Math.min(wanted, DEFAULT_PREFETCH)) {
-            return Change.NONE;
+        long before = limit;
+        limit = Math.clamp(wanted, limit, DEFAULT_PREFETCH);
+        if (tooNarrow) {
+            tooNarrow = false;
+            narrowest = limit;
+            return Change.REPLACE;
         }
-        limit = Math.min(wanted, DEFAULT_PREFETCH);
-        return hasKeys && !nacksAreFree ? Change.REPLACE : Change.ADD;
+        return limit > before ? Change.ADD : Change.NONE;
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -131,11 +132,11 @@ public final class Subscription {
         }
     }
 
-    /** Measures a call of the handler, until the result is run. */
-    public Runnable beginCall(int messages) {
+    /** Measures a call of the handler, until the result is told whether it has succeeded. */
+    public Consumer<Boolean> beginCall(int messages) {
         Subscribers current = subscribers;
         current.measure(prefetch -> prefetch.begun(messages));
-        return () -> current.measure(prefetch -> prefetch.ended(messages));
+        return succeeded -> current.measure(prefetch -> prefetch.ended(messages, succeeded));
     }
 
     /** To be called after a call that may have kept its message without a reply. Such messages could fill a small limit. */
@@ -147,9 +148,9 @@ public final class Subscription {
         });
     }
 
-    /** So many messages have no reply, and are in no call. */
+    /** So many failed messages have no reply yet. */
     public void holds(int messages) {
-        subscribers.measure(prefetch -> prefetch.occupied(messages));
+        subscribers.measure(prefetch -> prefetch.failed(messages));
     }
 
     /** Decides on a prefetched message that arrives while the leader stops the listener. False if it is to be nacked. */
