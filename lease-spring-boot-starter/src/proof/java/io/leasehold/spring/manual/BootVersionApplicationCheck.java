@@ -102,7 +102,7 @@ class BootVersionApplicationCheck {
                 await().atMost(LIMIT).until(() -> server.acknowledged().size() == 1);
                 assertThat(first.context().getBean(WithContainer.class).saved).containsExactly(new Order(1, "tea"));
                 assertThat(second.context().getBean(WithContainer.class).saved).isEmpty();
-                await().atMost(LIMIT).until(() -> server.requestedStreams() == 2);
+                assertThat(server.requestedStreams()).isOne();
             }
         }
     }
@@ -169,8 +169,7 @@ class BootVersionApplicationCheck {
         leader.context().getBean(RabbitTemplate.class).convertAndSend("payments", "payment");
         PUB_SUB.publish(1);
         await().atMost(LIMIT).until(() -> count("orders") == orders && count("handled") >= 3);
-        // One instance reads, with a second subscriber for its grown prefetch limit.
-        await().atMost(LIMIT).until(() -> PUB_SUB.openStreams() == 2);
+        await().atMost(LIMIT).until(() -> PUB_SUB.openStreams() == 1);
         return jdbc.sql("select text from handled order by text")
                 .query(String.class)
                 .list();
