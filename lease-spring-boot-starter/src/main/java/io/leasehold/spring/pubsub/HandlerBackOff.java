@@ -227,7 +227,7 @@ final class HandlerBackOff {
                 : ttls > 0 && !isConfirmed() && canConfirm();
     }
 
-    /** Whether a call has failed a ttl after the back-off began. A nack shows nothing, because its message can take a minute to return. */
+    /** Whether a call has failed a ttl after the back-off began. A nack doesn't count, because the handler may have recovered. */
     private boolean isConfirmed() {
         return lastFailureNs - sinceNs >= ttlNs;
     }

@@ -107,12 +107,12 @@ final class Prefetch implements FlowControls.Choice {
         return automatic;
     }
 
-    /** Only then do the other methods have to be called. */
+    /** False if observations can't change the limit, so the caller may skip them. */
     boolean isMeasuring() {
         return measuring;
     }
 
-    /** One message without an attempt settles the matter, because a publisher can set that attribute too. */
+    /** One message without an attempt shows that none are counted. One with an attempt proves less, because a publisher can set it. */
     synchronized void received(boolean hasAttempt, boolean hasKey) {
         hasKeys |= hasKey;
         if (stored == null || nacksAreFree) {
@@ -186,7 +186,7 @@ final class Prefetch implements FlowControls.Choice {
         }
     }
 
-    /** Each change is a commit, so it takes a factor of two, and more than the slow first calls of a new JVM. */
+    /** Each change costs a commit, so the limit has to double or halve. The slow first calls of a new JVM don't lower it. */
     private void store(StoredLimit stored, long fitting) {
         long last = stored.get().orElse(DEFAULT_PREFETCH);
         boolean faster = finished >= SMALLEST && fitting >= Math.min(2 * last, DEFAULT_PREFETCH);

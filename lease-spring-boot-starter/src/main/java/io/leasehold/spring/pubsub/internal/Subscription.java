@@ -132,7 +132,7 @@ public final class Subscription {
         }
     }
 
-    /** Measures a call of the handler, until the result is told whether it has succeeded. */
+    /** Begins to measure a call of the handler. When the call ends, pass true to the result if it has succeeded. */
     public Consumer<Boolean> beginCall(int messages) {
         Subscribers current = subscribers;
         current.measure(prefetch -> prefetch.begun(messages));
