@@ -101,9 +101,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
         List<BasicAcknowledgeablePubsubMessage> batch = new ArrayList<>(all.size());
         Set<String> ahead = new HashSet<>();
         for (BasicAcknowledgeablePubsubMessage delivery : all) {
-            if (order().overtakes(delivery.getPubsubMessage(), ahead)) {
-                keepBehind(delivery);
-            } else {
+            if (!keptBehind(delivery, ahead)) {
                 ahead.add(delivery.getPubsubMessage().getMessageId());
                 batch.add(delivery);
             }
@@ -161,7 +159,7 @@ final class BatchListener<T> extends PubSubListener implements BatchQueue.Listen
             callHandler(readable.size(), Map.of(), () -> handler.acceptWithException(values));
         }
         for (BasicAcknowledgeablePubsubMessage delivery : readable) {
-            order().settled(delivery.getPubsubMessage());
+            order().settled(delivery.getPubsubMessage(), true);
             Future<Void> unused = delivery.ack();
         }
         return unreadable;

@@ -53,8 +53,16 @@ final class HandlerBackOff {
     private final Set<String> bad = new LinkedHashSet<>();
 
     private final List<BasicAcknowledgeablePubsubMessage> held = new ArrayList<>();
+
+    /** If one fails again, it goes to the front. Otherwise its key's later messages would be nacked both before it and with it. */
+    private final Set<BasicAcknowledgeablePubsubMessage> taken = new HashSet<>();
+
     private Future<?> alarm = CompletableFuture.completedFuture(null);
     private boolean closed;
+
+    /** Whether a message with a key has been nacked to confirm the outage. A further nack could postpone its return. */
+    private boolean awaitsWitness;
+
     private long failures;
     private String cause = "";
     private long sinceNs;
@@ -102,8 +110,13 @@ final class HandlerBackOff {
         }
     }
 
-    /** Returns true if the message is held. Otherwise the caller has to nack it. */
-    synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
+    /**
+     * Returns true if the message is held. Otherwise the caller has to nack it.
+     *
+     * @param ordered whether a nack would cost the later messages of its key an attempt too. A redelivered one then waits for one
+     *     pause, in which another message can show an outage
+     */
+    synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure, boolean ordered) {
         long nowNs = runtime.nowNs();
         if ((nowNs - lastFailingNs) / LONGEST_WAIT_TTLS > ttlNs) {
             reset();
@@ -120,10 +133,15 @@ final class HandlerBackOff {
             failing.add(id);
         }
         // With a tiny prefetch, a few bad messages would keep all good ones out.
-        int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : 2;
+        int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : ordered && attemptOf(delivery) > 1 ? 1 : 2;
         if (!isActive() && failing.size() >= messagesToBegin) {
             sinceNs = nowNs;
             pauseNs = Math.max(1, lease.settings().retryDelay().toNanos());
+        }
+        // An earlier leader has been through the short pauses, and each further one can cost a whole key an attempt.
+        if (ordered && attemptOf(delivery) >= OWN_ATTEMPTS && failing.size() >= OUTAGE && pauseNs < longestPauseNs()) {
+            pauseNs = longestPauseNs();
+            retryAfter(pauseNs);
         }
         if (isActive()) {
             hold(delivery);
@@ -140,12 +158,23 @@ final class HandlerBackOff {
         return true;
     }
 
+    /** Removes the latest held delivery of a message, to which the caller then has to reply. Returns null if there is none. */
+    synchronized @Nullable BasicAcknowledgeablePubsubMessage take(String id) {
+        for (int index = held.size() - 1; index >= 0; index--) {
+            if (held.get(index).getPubsubMessage().getMessageId().equals(id)) {
+                taken.add(held.get(index));
+                return held.remove(index);
+            }
+        }
+        return null;
+    }
+
     synchronized int held() {
         return held.size();
     }
 
     private void hold(BasicAcknowledgeablePubsubMessage delivery) {
-        held.add(delivery);
+        held.add(taken.remove(delivery) ? 0 : held.size(), delivery);
         if (held.size() == 1) {
             retryAfter(pauseNs);
         }
@@ -187,14 +216,16 @@ final class HandlerBackOff {
             return;
         }
         lastFailingNs = runtime.nowNs();
-        pauseNs = Math.min(2 * pauseNs, longestPauseNs());
+        pauseNs = failing.size() == 1 ? 0 : Math.min(2 * pauseNs, longestPauseNs());
         int fewestAttempts = attemptOf(leastTried());
         boolean hasDeadLetterPolicy = fewestAttempts != 0;
         boolean needsRoom = isFull() && !failsBeyondPrefetch();
-        if (!hasDeadLetterPolicy || !expectsOffer()) {
+        if (!isActive() || !hasDeadLetterPolicy || !expectsOffer()) {
             nackAll();
         } else if (fewestAttempts < OWN_ATTEMPTS || isLateRetryDue() || needsRoom) {
-            BasicAcknowledgeablePubsubMessage next = nextToRetry();
+            boolean confirms = failing.size() >= OUTAGE && isLateRetryDue();
+            BasicAcknowledgeablePubsubMessage next = confirms ? witness() : nextToRetry();
+            awaitsWitness |= confirms && hasKey(next);
             held.remove(next);
             Future<Void> unused = next.nack();
         }
@@ -224,7 +255,7 @@ final class HandlerBackOff {
         long ttls = (runtime.nowNs() - sinceNs) / ttlNs;
         return failing.size() < OUTAGE
                 ? retried < Math.min(held.size(), ttls)
-                : ttls > 0 && !isConfirmed() && canConfirm();
+                : ttls > 0 && !isConfirmed() && !awaitsWitness && canConfirm();
     }
 
     /** Whether a call has failed a ttl after the back-off began. A nack doesn't count, because the handler may have recovered. */
@@ -232,16 +263,17 @@ final class HandlerBackOff {
         return lastFailureNs - sinceNs >= ttlNs;
     }
 
-    /**
-     * False if no held message has an attempt to spare. The nack of an ordered message may have no effect, because an earlier nack has
-     * already made the server deliver it again.
-     */
+    /** False if no attempt can be spared for that. */
     private boolean canConfirm() {
-        return held.isEmpty()
-                || (attemptOf(leastTried()) <= OWN_ATTEMPTS
-                        && held.stream()
-                                .allMatch(each ->
-                                        each.getPubsubMessage().getOrderingKey().isEmpty()));
+        return awaitsWitness || held.isEmpty() || attemptOf(witness()) <= OWN_ATTEMPTS;
+    }
+
+    /**
+     * The message whose redelivery is to confirm the outage. With ordering keys, it is the latest one. An older delivery may already
+     * have been replaced, because a nack makes the server send a key's later messages again.
+     */
+    private BasicAcknowledgeablePubsubMessage witness() {
+        return hasKey(held.getLast()) ? held.getLast() : leastTried();
     }
 
     private long longestPauseNs() {
@@ -276,6 +308,8 @@ final class HandlerBackOff {
 
     private void reset() {
         failing.clear();
+        taken.clear();
+        awaitsWitness = false;
         failures = 0;
         pauseNs = 0;
         nackAll();
@@ -288,6 +322,10 @@ final class HandlerBackOff {
             Future<Void> unused = delivery.nack();
         }
         held.clear();
+    }
+
+    private static boolean hasKey(BasicAcknowledgeablePubsubMessage delivery) {
+        return !delivery.getPubsubMessage().getOrderingKey().isEmpty();
     }
 
     private static int attemptOf(BasicAcknowledgeablePubsubMessage delivery) {

@@ -6,47 +6,58 @@ import io.leasehold.spring.pubsub.internal.Subscription;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.SequencedCollection;
+import java.util.SequencedMap;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the order of an ordering key's messages after a failure, from one start of a listener to its stop. Google's client
  * would go on with the key's prefetched messages. Thread-safe.
  *
- * <p>A failed message is first retried in its callback, which holds up its key. Once it is nacked, its redelivery queues behind
- * the key's later messages, so these can't wait for it. They are nacked too, unless that would use up their delivery attempts.
- * A message that returns and fails again loses its place, because bad messages would otherwise keep their key blocked.
+ * <p>A message overtakes a failed one only if that has failed again since the message arrived. Until then it is returned unhandled,
+ * because the redelivery of the failed one queues behind it. It can't wait for longer, because only its own success tells a bad
+ * message from an outage. Under a dead-letter policy, only a first delivery is returned, as in a stop.
  */
 final class KeyOrder {
-    static final Duration RETRY_TIME = Duration.ofSeconds(3);
-
-    /** How long later messages are nacked for one that doesn't return. Also the time without retries after they were in vain. */
+    /** How long later messages wait for one that doesn't return. */
     static final Duration KEY_TIME = Duration.ofSeconds(30);
 
-    private static final long FIRST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int REMEMBERED = 10_000;
     private static final String SEQUENTIAL = "com.google.cloud.pubsub.v1.SequentialExecutorService";
 
-    /** The ids of a key's nacked messages in their order, and since when the first one has been first. */
-    private record Returned(Set<String> ids, long sinceNs) {}
+    /** A message that has failed, or has arrived behind such a one. */
+    private final class Place {
+        final long arrived = ++events;
+
+        /** The messages that arrived before this event may overtake it. Zero until it has failed since its key's last success. */
+        long failed;
+
+        long sinceNs = runtime.nowNs();
+        int waits;
+
+        boolean holdsUp(Place later, PubsubMessage message) {
+            boolean canSpareAttempt =
+                    failed == 0 ? !Subscription.mayBeLastAttempt(message) : Subscription.attemptOf(message) <= 1;
+            return canSpareAttempt && failed < later.arrived && runtime.nowNs() - sinceNs < KEY_TIME.toNanos();
+        }
+    }
 
     private final LeaseRuntime runtime;
-    private final Map<String, Returned> returned = new LinkedHashMap<>();
 
-    /** The ids of messages that have lost their place. They wait for no other message, and no other waits for them. */
-    private final Set<String> outOfOrder = new LinkedHashSet<>();
+    /** The places by key and message id, in the order of their arrival. */
+    private final SequencedMap<String, SequencedMap<String, Place>> lines = new LinkedHashMap<>();
 
-    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+    /** The ids of messages that a later one has overtaken. They wait for no other message, and no other waits for them. */
+    private final LinkedHashSet<String> overtaken = new LinkedHashSet<>();
+
     private volatile @Nullable Boolean ordered;
-
-    private long retriesFromNs;
+    private long events;
 
     KeyOrder(LeaseRuntime runtime) {
         this.runtime = runtime;
-        this.retriesFromNs = runtime.nowNs();
     }
 
     /** To be called in the client's callback. A message has its key on an unordered subscription too, so only the caller shows it. */
@@ -58,103 +69,120 @@ final class KeyOrder {
         }
     }
 
-    private boolean appliesTo(PubsubMessage message) {
+    boolean appliesTo(PubsubMessage message) {
         return Boolean.TRUE.equals(ordered) && !message.getOrderingKey().isEmpty();
     }
 
+    /** Puts the message in its key's line, if there is one. Returns the id of the first message, or null if none comes before it. */
+    @Nullable
+    String queue(PubsubMessage message) {
+        if (!appliesTo(message)) {
+            return null;
+        }
+        synchronized (this) {
+            if (!lines.containsKey(message.getOrderingKey()) || overtaken.contains(message.getMessageId())) {
+                return null;
+            }
+            placeOf(message);
+            String first = lineOf(message).keySet().iterator().next();
+            return first.equals(message.getMessageId()) ? null : first;
+        }
+    }
+
     /**
-     * Whether the message has to be nacked, because an earlier one of its key hasn't returned.
+     * Whether a queued message has to be returned unhandled.
      *
      * @param ahead the ids of the messages that come before it in the same call
      */
-    boolean overtakes(PubsubMessage message, Set<String> ahead) {
-        if (!appliesTo(message)) {
+    synchronized boolean hasToWait(PubsubMessage message, Set<String> ahead, boolean backsOff) {
+        Map<String, Place> line = lineOf(message);
+        Place own = line.get(message.getMessageId());
+        if (own == null) {
             return false;
         }
-        String id = message.getMessageId();
-        synchronized (this) {
-            Returned key = returned.get(message.getOrderingKey());
-            if (key == null || outOfOrder.contains(id)) {
-                return false;
-            }
-            if (runtime.nowNs() - key.sinceNs() >= KEY_TIME.toNanos() || Subscription.attemptOf(message) > 0) {
-                returned.remove(message.getOrderingKey());
-                key.ids().forEach(this::giveUp);
-                return false;
-            }
-            key.ids().add(id);
-            return !key.ids().stream().takeWhile(each -> !each.equals(id)).allMatch(ahead::contains);
-        }
+        List<Place> earlier = line.entrySet().stream()
+                .takeWhile(each -> each.getValue().arrived < own.arrived)
+                .filter(each -> !ahead.contains(each.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
+        // Trying a backlog can take so long that the outage ends meanwhile.
+        boolean sparesOutage = backsOff
+                && earlier.size() > 1
+                && own.failed == 0
+                && Math.max(own.waits + 1, Subscription.attemptOf(message)) <= 2;
+        boolean waits = sparesOutage || earlier.stream().anyMatch(each -> each.holdsUp(own, message));
+        own.waits += waits ? 1 : 0;
+        return waits;
     }
 
-    /** The key's later messages needn't wait for this one: it has succeeded, is unreadable, or has lost its place. */
-    void settled(PubsubMessage message) {
-        if (appliesTo(message)) {
-            synchronized (this) {
-                Returned key = returned.get(message.getOrderingKey());
-                if (key != null && key.ids().remove(message.getMessageId())) {
-                    returned.compute(
-                            message.getOrderingKey(),
-                            (name, old) -> key.ids().isEmpty() ? null : new Returned(key.ids(), runtime.nowNs()));
-                }
-            }
-        }
+    /** Whether this is the first failed delivery of a message whose order matters. */
+    synchronized boolean failsForTheFirstTime(PubsubMessage message) {
+        Place own = lineOf(message).get(message.getMessageId());
+        return appliesTo(message) && !overtaken.contains(message.getMessageId()) && (own == null || own.failed == 0);
     }
 
     /**
-     * Waits for the next try of a failed message. Returns false if there is none, so the message has to be nacked.
+     * A message that is nacked after its second failure holds up no other, because the server sends the next ones right behind
+     * its redelivery.
      *
-     * @param firstFailureNs when this delivery first failed
+     * @param held whether the back-off holds the message
      */
-    boolean awaitRetry(PubsubMessage message, long firstFailureNs) {
+    synchronized void failed(PubsubMessage message, boolean held) {
+        if (appliesTo(message) && !overtaken.contains(message.getMessageId())) {
+            Place own = placeOf(message);
+            own.failed = own.failed != 0 && !held ? Long.MAX_VALUE : ++events;
+            own.sinceNs = runtime.nowNs();
+        }
+    }
+
+    /** Takes a message out of its line, because it has succeeded or is unreadable. After a success, the earlier ones are bad. */
+    void settled(PubsubMessage message, boolean succeeded) {
         if (!appliesTo(message)) {
-            return false;
+            return;
         }
-        long pauseNs;
         synchronized (this) {
-            long triedNs = runtime.nowNs() - firstFailureNs;
-            long leftNs = RETRY_TIME.toNanos() - triedNs;
-            if (leftNs <= 0) {
-                // Bad messages or a long outage would otherwise keep the threads from the other keys.
-                retriesFromNs = runtime.nowNs() + KEY_TIME.toNanos();
+            Map<String, Place> line = lineOf(message);
+            if (!line.containsKey(message.getMessageId())) {
+                return;
             }
-            if (closed.isDone() || runtime.nowNs() - retriesFromNs < 0 || outOfOrder.contains(message.getMessageId())) {
-                beforeNack(message);
-                return false;
+            if (succeeded) {
+                List<String> earlier = line.keySet().stream()
+                        .takeWhile(id -> !id.equals(message.getMessageId()))
+                        .toList();
+                for (String id : earlier) {
+                    line.remove(id);
+                    overtaken.add(id);
+                    trim(overtaken);
+                }
             }
-            pauseNs = Math.min(leftNs, Math.max(FIRST_PAUSE_NS, triedNs));
-        }
-        runtime.either(closed, closed, Duration.ofNanos(pauseNs)).join();
-        return !closed.isDone();
-    }
-
-    private void beforeNack(PubsubMessage message) {
-        Returned known = returned.get(message.getOrderingKey());
-        if (Subscription.attemptOf(message) > 0 || (known != null && known.ids().contains(message.getMessageId()))) {
-            giveUp(message.getMessageId());
-            settled(message);
-        } else if (!outOfOrder.contains(message.getMessageId())) {
-            returned.computeIfAbsent(
-                            message.getOrderingKey(), key -> new Returned(new LinkedHashSet<>(), runtime.nowNs()))
-                    .ids()
-                    .add(message.getMessageId());
-            trim(returned.keySet());
+            line.remove(message.getMessageId());
+            long nowNs = runtime.nowNs();
+            for (Place later : line.values()) {
+                later.sinceNs = nowNs;
+                later.failed = succeeded ? 0 : later.failed;
+            }
+            if (line.isEmpty()) {
+                lines.remove(message.getOrderingKey());
+            }
         }
     }
 
-    private void giveUp(String id) {
-        outOfOrder.add(id);
-        trim(outOfOrder);
+    private Map<String, Place> lineOf(PubsubMessage message) {
+        Map<String, Place> line = lines.get(message.getOrderingKey());
+        return line == null ? Map.of() : line;
     }
 
-    private static void trim(Set<String> oldestFirst) {
+    private Place placeOf(PubsubMessage message) {
+        SequencedMap<String, Place> line = lines.computeIfAbsent(message.getOrderingKey(), _ -> new LinkedHashMap<>());
+        Place own = line.computeIfAbsent(message.getMessageId(), _ -> new Place());
+        trim(line.sequencedKeySet());
+        trim(lines.sequencedKeySet());
+        return own;
+    }
+
+    private static void trim(SequencedCollection<String> oldestFirst) {
         if (oldestFirst.size() > REMEMBERED) {
-            oldestFirst.remove(oldestFirst.iterator().next());
+            oldestFirst.removeFirst();
         }
-    }
-
-    /** Ends the retries. */
-    void close() {
-        closed.complete(true);
     }
 }

@@ -68,6 +68,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     private volatile @Nullable MessageObserver observer;
 
     private volatile KeyOrder order;
+    private volatile KeyRetries retries;
 
     PubSubListener(Owner owner, Payloads<?> payloads, ThrowingConsumer<PubsubMessage> handler) {
         super(owner.name(), owner.container());
@@ -80,6 +81,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         this.runtime = LeaseRuntime.of(context);
         this.log = new FailureLog(owner.name(), runtime);
         this.order = new KeyOrder(runtime);
+        this.retries = new KeyRetries(runtime);
         this.subscription = new Subscription(
                 owner.name(),
                 this::lease,
@@ -109,6 +111,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         checks.forEach(Runnable::run);
         subscription.beforeStart();
         order = new KeyOrder(runtime);
+        retries = new KeyRetries(runtime);
         if (followsLease) {
             backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);
             observer = context.getBeanProvider(MessageObserver.class).getIfUnique();
@@ -153,7 +156,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         if (current != null) {
             current.close();
         }
-        order.close();
+        retries.close();
         log.flush();
     }
 
@@ -227,10 +230,12 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     public final void handleAlone(BasicAcknowledgeablePubsubMessage delivery) {
-        if (order.overtakes(delivery.getPubsubMessage(), Set.of())) {
-            keepBehind(delivery);
-            return;
+        if (!keptBehind(delivery, Set.of())) {
+            handleAndReply(delivery);
         }
+    }
+
+    private void handleAndReply(BasicAcknowledgeablePubsubMessage delivery) {
         Reply reply = Reply.NACK;
         try {
             if (accepts(delivery)) {
@@ -245,12 +250,33 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         }
     }
 
-    /** While the back-off holds a key's failed message, the later ones would otherwise return ten times a second. */
-    final void keepBehind(BasicAcknowledgeablePubsubMessage delivery) {
+    /**
+     * Returns the message unhandled if it would overtake a failed one of its ordering key, and tells whether it has. The server
+     * doesn't send a message again that the back-off holds, so that one is retried here first.
+     *
+     * @param ahead the ids of the messages that come before it in the same call
+     */
+    final boolean keptBehind(BasicAcknowledgeablePubsubMessage delivery, Set<String> ahead) {
         HandlerBackOff current = backOff;
-        if (current == null || !current.holdIfActive(delivery)) {
+        KeyOrder keys = order;
+        String first = keys.queue(delivery.getPubsubMessage());
+        if (first == null) {
+            return false;
+        }
+        BasicAcknowledgeablePubsubMessage held = current == null || ahead.contains(first) ? null : current.take(first);
+        if (held != null) {
+            handleAndReply(held);
+        }
+        if (!keys.hasToWait(delivery.getPubsubMessage(), ahead, backsOff())) {
+            return false;
+        }
+        // During a back-off, the message would otherwise return ten times a second.
+        if (current != null && current.holdIfActive(delivery)) {
+            subscription.holds(current.held());
+        } else {
             Future<Void> unused = delivery.nack();
         }
+        return true;
     }
 
     final KeyOrder order() {
@@ -271,20 +297,25 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         PubsubMessage message = delivery.getPubsubMessage();
         HandlerBackOff current = backOff;
         KeyOrder keys = order;
+        KeyRetries pauses = retries;
+        long begunNs = runtime.nowNs();
         Throwable failure = tryOnce(message);
-        long firstFailureNs = failure == null ? 0 : runtime.nowNs();
+        long failedNs = failure == null ? 0 : runtime.nowNs();
         // A malformed message fails on every instance, so it must neither delay others nor move the lease.
         while (failure != null && !(failure instanceof PubSubMessageConversionException)) {
-            if (!keys.awaitRetry(message, firstFailureNs)) {
-                if (current == null || !current.failed(delivery, failure)) {
+            if (!keys.failsForTheFirstTime(message)
+                    || !pauses.awaitRetry(message.getOrderingKey(), begunNs, failedNs)) {
+                if (current == null || !current.failed(delivery, failure, keys.appliesTo(message))) {
+                    keys.failed(message, false);
                     return Reply.NACK;
                 }
+                keys.failed(message, true);
                 subscription.holds(current.held());
                 return Reply.LATER;
             }
             failure = tryOnce(message);
         }
-        keys.settled(message);
+        keys.settled(message, failure == null);
         return failure == null ? Reply.ACK : Reply.NACK;
     }
 

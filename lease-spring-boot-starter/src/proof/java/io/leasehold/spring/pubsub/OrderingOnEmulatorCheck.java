@@ -80,7 +80,7 @@ class OrderingOnEmulatorCheck {
             shop.start(batches, text -> {
                 // The call and its retry fail, and before them the batch.
                 if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
-                    shop.clock.skip(KeyOrder.RETRY_TIME);
+                    shop.clock.skip(KeyRetries.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
             });
@@ -127,7 +127,7 @@ class OrderingOnEmulatorCheck {
             shop.publish("a", 0, 20);
             shop.start(false, text -> {
                 if (text.endsWith("2")) {
-                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyOrder.RETRY_TIME : Duration.ZERO);
+                    shop.clock.skip(failures.incrementAndGet() == 2 ? KeyRetries.RETRY_TIME : Duration.ZERO);
                     throw new IllegalStateException("The order is invalid");
                 }
             });
@@ -148,7 +148,7 @@ class OrderingOnEmulatorCheck {
             shop.start(false, text -> {
                 if (text.equals("a-2")) {
                     failures.incrementAndGet();
-                    shop.clock.skip(KeyOrder.RETRY_TIME);
+                    shop.clock.skip(KeyRetries.RETRY_TIME);
                     throw new IllegalStateException("The order is invalid");
                 }
             });

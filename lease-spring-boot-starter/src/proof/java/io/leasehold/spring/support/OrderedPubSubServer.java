@@ -69,8 +69,10 @@ public final class OrderedPubSubServer extends SubscriberGrpc.SubscriberImplBase
     private final Map<String, Message> outstanding = new HashMap<>();
     private final List<Pull> pulls = new ArrayList<>();
     private final List<Long> limits = new ArrayList<>();
+    private final List<String> deadLetters = new ArrayList<>();
     private Duration retryDelay = Duration.ZERO;
     private int maxAttempts;
+    private int mostAttempts;
     private long ids;
 
     public OrderedPubSubServer(LongSupplier nowNs) throws IOException {
@@ -122,6 +124,14 @@ public final class OrderedPubSubServer extends SubscriberGrpc.SubscriberImplBase
         return outstanding.size();
     }
 
+    public synchronized int mostAttempts() {
+        return mostAttempts;
+    }
+
+    public synchronized List<String> deadLetters() {
+        return List.copyOf(deadLetters);
+    }
+
     /** The prefetch limit of each stream that clients have opened. */
     public synchronized List<Long> limits() {
         return List.copyOf(limits);
@@ -170,6 +180,7 @@ public final class OrderedPubSubServer extends SubscriberGrpc.SubscriberImplBase
         }
         Key key = message.key;
         if (maxAttempts > 0 && message.attempts >= maxAttempts) {
+            deadLetters.add(message.content.getData().toStringUtf8());
             message.acknowledged = true;
             dropAcknowledged(key);
             return;
@@ -228,7 +239,7 @@ public final class OrderedPubSubServer extends SubscriberGrpc.SubscriberImplBase
         message.sentNs = nowNs.getAsLong();
         message.received = false;
         message.key.outstanding++;
-        message.attempts++;
+        mostAttempts = Math.max(mostAttempts, ++message.attempts);
         outstanding.put(message.ackId, message);
         return ReceivedMessage.newBuilder()
                 .setAckId(message.ackId)
