@@ -383,6 +383,7 @@ class RabbitOutageTest {
                             : new SimpleRabbitListenerContainerFactory();
             factory.setConnectionFactory(connections);
             factory.setRecoveryInterval(200L);
+            factory.setPrefetchCount(settings.getProperty("prefetch", Integer.class, 250));
             return factory;
         }
 
@@ -425,7 +426,9 @@ class RabbitOutageTest {
     static class Flow {
         @Bean
         IntegrationFlow orders(ConnectionFactory connections, Environment settings, Work work) {
-            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue")))
+            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue"))
+                            .configureContainer(container ->
+                                    container.prefetchCount(settings.getProperty("prefetch", Integer.class, 250))))
                     .handle(message -> work.store((String) message.getPayload()))
                     .get();
         }
