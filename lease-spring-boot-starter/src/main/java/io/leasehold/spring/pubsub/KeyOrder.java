@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A message overtakes a failed one only if that has failed again since the message arrived. Until then it is returned unhandled,
  * because the redelivery of the failed one queues behind it. It can't wait for longer, because only its own success tells a bad
- * message from an outage. Under a dead-letter policy, only a first delivery is returned, as in a stop.
+ * message from an outage. Under a dead-letter policy, a redelivered message waits only for one that hasn't been tried.
  */
 final class KeyOrder {
     /** How long later messages wait for one that doesn't return. */
@@ -93,6 +93,7 @@ final class KeyOrder {
      * Whether a queued message has to be returned unhandled.
      *
      * @param ahead the ids of the messages that come before it in the same call
+     * @param backsOff whether all messages are failing. It then waits once more behind two others
      */
     synchronized boolean hasToWait(PubsubMessage message, Set<String> ahead, boolean backsOff) {
         Map<String, Place> line = lineOf(message);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.EnableRabbit;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
@@ -383,7 +384,8 @@ class RabbitOutageTest {
                             : new SimpleRabbitListenerContainerFactory();
             factory.setConnectionFactory(connections);
             factory.setRecoveryInterval(200L);
-            factory.setPrefetchCount(settings.getProperty("prefetch", Integer.class, 250));
+            factory.setAcknowledgeMode(
+                    settings.getProperty("acknowledge", AcknowledgeMode.class, AcknowledgeMode.AUTO));
             return factory;
         }
 
@@ -426,9 +428,7 @@ class RabbitOutageTest {
     static class Flow {
         @Bean
         IntegrationFlow orders(ConnectionFactory connections, Environment settings, Work work) {
-            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue"))
-                            .configureContainer(container ->
-                                    container.prefetchCount(settings.getProperty("prefetch", Integer.class, 250))))
+            return IntegrationFlow.from(Amqp.inboundAdapter(connections, settings.getRequiredProperty("queue")))
                     .handle(message -> work.store((String) message.getPayload()))
                     .get();
         }
