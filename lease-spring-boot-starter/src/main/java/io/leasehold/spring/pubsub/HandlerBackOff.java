@@ -44,6 +44,7 @@ final class HandlerBackOff {
     private final LeaderLease lease;
     private final LeaseRuntime runtime;
     private final LongSupplier prefetch;
+    private final KeyOrder order;
     private final long ttlNs;
 
     /** The ids of the first messages that have failed since the last success. */
@@ -54,7 +55,7 @@ final class HandlerBackOff {
 
     private final List<BasicAcknowledgeablePubsubMessage> held = new ArrayList<>();
 
-    /** If one fails again, it goes to the front. Otherwise its key's later messages would be nacked both before it and with it. */
+    /** If one fails again, it goes to the front, because a key's held messages have to stay in their order. */
     private final Set<BasicAcknowledgeablePubsubMessage> taken = new HashSet<>();
 
     private Future<?> alarm = CompletableFuture.completedFuture(null);
@@ -77,7 +78,8 @@ final class HandlerBackOff {
     private long pauseNs;
 
     /** @param prefetch how many messages the client holds at most */
-    HandlerBackOff(LeaderLease lease, LeaseRuntime runtime, LongSupplier prefetch) {
+    HandlerBackOff(LeaderLease lease, LeaseRuntime runtime, LongSupplier prefetch, KeyOrder order) {
+        this.order = order;
         this.lease = lease;
         this.runtime = runtime;
         this.prefetch = prefetch;
@@ -110,13 +112,8 @@ final class HandlerBackOff {
         }
     }
 
-    /**
-     * Returns true if the message is held. Otherwise the caller has to nack it.
-     *
-     * @param ordered whether a nack would cost the later messages of its key an attempt too. A redelivered one then waits for one
-     *     pause, in which another message can show an outage
-     */
-    synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure, boolean ordered) {
+    /** Returns true if the message is held. Otherwise the caller has to nack it. */
+    synchronized boolean failed(BasicAcknowledgeablePubsubMessage delivery, Throwable failure) {
         long nowNs = runtime.nowNs();
         if ((nowNs - lastFailingNs) / LONGEST_WAIT_TTLS > ttlNs) {
             reset();
@@ -132,7 +129,10 @@ final class HandlerBackOff {
         if (!failsBeyondPrefetch()) {
             failing.add(id);
         }
-        // With a tiny prefetch, a few bad messages would keep all good ones out.
+        boolean ordered = isOrdered(delivery);
+        // With a tiny prefetch, a few bad messages would keep all good ones out. The nack of an ordered message costs
+        // its
+        // whole key an attempt, so a redelivered one waits for one pause, in which another can show an outage.
         int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : ordered && attemptOf(delivery) > 1 ? 1 : 2;
         if (!isActive() && failing.size() >= messagesToBegin) {
             sinceNs = nowNs;
@@ -149,9 +149,9 @@ final class HandlerBackOff {
         return isActive();
     }
 
-    /** Like {@link #failed}, for a message that is nacked to keep its place behind a failed one. */
-    synchronized boolean holdIfActive(BasicAcknowledgeablePubsubMessage delivery) {
-        if (closed || !isActive()) {
+    /** Holds an unhandled message behind the held ones of its key. Returns false if there are none, so the caller has to nack it. */
+    synchronized boolean holdBehind(BasicAcknowledgeablePubsubMessage delivery) {
+        if (held.reversed().stream().noneMatch(each -> keyOf(each).equals(keyOf(delivery)))) {
             return false;
         }
         hold(delivery);
@@ -225,9 +225,8 @@ final class HandlerBackOff {
         } else if (fewestAttempts < OWN_ATTEMPTS || isLateRetryDue() || needsRoom) {
             boolean confirms = failing.size() >= OUTAGE && isLateRetryDue();
             BasicAcknowledgeablePubsubMessage next = confirms ? witness() : nextToRetry();
-            awaitsWitness |= confirms && hasKey(next);
-            held.remove(next);
-            Future<Void> unused = next.nack();
+            awaitsWitness |= confirms && isOrdered(next);
+            nackFrom(next);
         }
         if (!held.isEmpty()) {
             retryAfter(pauseNs);
@@ -268,12 +267,9 @@ final class HandlerBackOff {
         return awaitsWitness || held.isEmpty() || attemptOf(witness()) <= OWN_ATTEMPTS;
     }
 
-    /**
-     * The message whose redelivery is to confirm the outage. With ordering keys, it is the latest one. An older delivery may already
-     * have been replaced, because a nack makes the server send a key's later messages again.
-     */
+    /** The message whose redelivery is to confirm the outage. The last of a key takes no other with it. */
     private BasicAcknowledgeablePubsubMessage witness() {
-        return hasKey(held.getLast()) ? held.getLast() : leastTried();
+        return isOrdered(held.getLast()) ? held.getLast() : leastTried();
     }
 
     private long longestPauseNs() {
@@ -324,8 +320,24 @@ final class HandlerBackOff {
         held.clear();
     }
 
-    private static boolean hasKey(BasicAcknowledgeablePubsubMessage delivery) {
-        return !delivery.getPubsubMessage().getOrderingKey().isEmpty();
+    /** Also nacks the later messages of its key, because the server sends them again anyway. */
+    private void nackFrom(BasicAcknowledgeablePubsubMessage first) {
+        List<BasicAcknowledgeablePubsubMessage> returned = held.subList(held.indexOf(first), held.size()).stream()
+                .filter(each ->
+                        each.equals(first) || (isOrdered(first) && keyOf(each).equals(keyOf(first))))
+                .toList();
+        held.removeAll(Set.copyOf(returned));
+        for (BasicAcknowledgeablePubsubMessage delivery : returned) {
+            Future<Void> unused = delivery.nack();
+        }
+    }
+
+    private boolean isOrdered(BasicAcknowledgeablePubsubMessage delivery) {
+        return order.appliesTo(delivery.getPubsubMessage());
+    }
+
+    private static String keyOf(BasicAcknowledgeablePubsubMessage delivery) {
+        return delivery.getPubsubMessage().getOrderingKey();
     }
 
     private static int attemptOf(BasicAcknowledgeablePubsubMessage delivery) {

@@ -113,7 +113,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         order = new KeyOrder(runtime);
         retries = new KeyRetries(runtime);
         if (followsLease) {
-            backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch);
+            backOff = new HandlerBackOff(lease(), runtime, subscription::prefetch, order);
             observer = context.getBeanProvider(MessageObserver.class).getIfUnique();
         }
         // Set first, because a message can arrive before the template returns.
@@ -270,8 +270,8 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         if (!keys.hasToWait(delivery.getPubsubMessage(), ahead, backsOff())) {
             return false;
         }
-        // During a back-off, the message would otherwise return ten times a second.
-        if (current != null && current.holdIfActive(delivery)) {
+        // Behind a held message, it would otherwise return ten times a second.
+        if (current != null && current.holdBehind(delivery)) {
             subscription.holds(current.held());
         } else {
             Future<Void> unused = delivery.nack();
@@ -305,7 +305,7 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
         while (failure != null && !(failure instanceof PubSubMessageConversionException)) {
             if (!keys.failsForTheFirstTime(message)
                     || !pauses.awaitRetry(message.getOrderingKey(), begunNs, failedNs)) {
-                if (current == null || !current.failed(delivery, failure, keys.appliesTo(message))) {
+                if (current == null || !current.failed(delivery, failure)) {
                     keys.failed(message, false);
                     return Reply.NACK;
                 }

@@ -109,18 +109,19 @@ class OrderingOnFakeCheck {
 
     /** The plain client would use up the attempts within a second. */
     @ParameterizedTest
-    @EnumSource(names = {"CONTAINER", "BATCHES"})
-    void anOutageWithoutARetryPolicyCostsNeitherMessagesNorOrderNorTheLease(Receiver receiver) {
+    @CsvSource({"CONTAINER, 2", "CONTAINER, 5", "BATCHES, 5"})
+    void anOutageWithoutARetryPolicyCostsNeitherMessagesNorOrderNorTheLease(Receiver receiver, int keys) {
         server.setPolicies(Duration.ZERO, 5);
         fails = _ -> true;
-        keys(5).forEach(key -> publish(key, 1, 10));
+        keys(keys).forEach(key -> publish(key, 1, 10));
         start(receiver);
         runFor(20);
 
         recover();
-        runUntil(Duration.ofSeconds(1), () -> Set.copyOf(stored).size() == 50);
+        runUntil(Duration.ofSeconds(1), () -> Set.copyOf(stored).size() == 10 * keys);
 
-        keys(5).forEach(key -> assertThat(storedOf(key)).isEqualTo(texts(key, 1, 10)));
+        assertThat(Duration.ofNanos(clock.nanoTime())).isLessThan(Duration.ofMinutes(1));
+        keys(keys).forEach(key -> assertThat(storedOf(key)).isEqualTo(texts(key, 1, 10)));
         assertThat(server.deadLetters()).isEmpty();
         assertThat(leader.events().published()).noneMatch(LeadershipLost.class::isInstance);
     }

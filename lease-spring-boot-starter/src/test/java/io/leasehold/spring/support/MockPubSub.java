@@ -34,7 +34,6 @@ public final class MockPubSub {
     private volatile long prefetch = 1000;
     private final Queue<Delivery> deliveries = new ConcurrentLinkedQueue<>();
     private volatile boolean awaitsReplies;
-    private volatile String orderingKey = "";
 
     public MockPubSub() {
         when(template.subscribe(any(), any())).thenAnswer(call -> {
@@ -74,11 +73,6 @@ public final class MockPubSub {
         prefetch = messages;
     }
 
-    /** For the next messages. */
-    public void setOrderingKey(String key) {
-        orderingKey = key;
-    }
-
     /** The subscriptions that have a running subscriber. */
     public Set<String> open() {
         return Set.copyOf(open);
@@ -99,7 +93,6 @@ public final class MockPubSub {
                 subscription,
                 PubsubMessage.newBuilder()
                         .setMessageId(id)
-                        .setOrderingKey(orderingKey)
                         .setData(ByteString.copyFromUtf8(data))
                         .putAllAttributes(attributes)
                         .build(),
