@@ -54,7 +54,7 @@ class InboundEndpoint {
             }
         }
         if (isFrom(endpoint, "amqp")) {
-            return new RabbitEndpoint(endpoint, group, context);
+            return new RabbitEndpoint(endpoint, context);
         }
         return isFrom(endpoint, "kafka") ? new KafkaEndpoint(endpoint, context) : new InboundEndpoint(endpoint);
     }

@@ -1,11 +1,7 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.internal.listener.ContainerConnections;
 import io.leasehold.spring.internal.listener.EndpointStop;
-import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,26 +17,12 @@ final class RabbitEndpoint extends ContainerEndpoint {
 
     private final AbstractEndpoint endpoint;
     private final ApplicationContext context;
-    private final List<Runnable> prefetchLimits;
     private volatile @Nullable EndpointStop stop;
 
-    RabbitEndpoint(AbstractEndpoint endpoint, EndpointGroup group, ApplicationContext context) {
+    RabbitEndpoint(AbstractEndpoint endpoint, ApplicationContext context) {
         super(endpoint, context);
         this.endpoint = endpoint;
         this.context = context;
-        Object container = FlowSources.containerOf(endpoint);
-        String name = Objects.requireNonNullElse(endpoint.getBeanName(), group.name());
-        this.prefetchLimits = container == null
-                ? List.of()
-                : context.getBeanProvider(ContainerConnections.class, false).stream()
-                        .flatMap(technology -> Stream.ofNullable(
-                                technology.limitPrefetch(container, name, group::followedLease, context)))
-                        .toList();
-    }
-
-    @Override
-    void beforeStart() {
-        prefetchLimits.forEach(Runnable::run);
     }
 
     /** The destination is an exchange. The binder shows the queues only in the endpoint's name. */

@@ -2,7 +2,6 @@ package io.leasehold.spring.rabbit;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DefaultConsumer;
-import io.leasehold.LeaderLease;
 import io.leasehold.spring.internal.listener.ContainerConnections;
 import io.leasehold.spring.internal.listener.EndpointStop;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.event.AmqpEvent;
@@ -85,17 +83,6 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
                 this,
                 ShutdownRenewals.phaseTimeout(context),
                 LeaseRuntime.of(context));
-    }
-
-    @Override
-    public @Nullable Runnable limitPrefetch(
-            Object candidate, String listener, Supplier<LeaderLease> lease, ApplicationContext context) {
-        if (!(candidate instanceof AbstractMessageListenerContainer container)) {
-            return null;
-        }
-        RabbitPrefetch prefetch = new RabbitPrefetch(container, listener, lease, LeaseRuntime.of(context));
-        container.addAfterReceivePostProcessors(prefetch);
-        return prefetch::beforeStart;
     }
 
     /** Empty unless it is a direct container. Can include consumers that have ended. */

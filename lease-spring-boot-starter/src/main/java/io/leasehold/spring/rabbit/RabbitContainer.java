@@ -41,7 +41,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
     private final ConsumerFailures failures;
     private final RabbitConnections connections;
     private final RabbitStop stop;
-    private final RabbitPrefetch prefetch;
     private final AtomicBoolean justStarted = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
     private boolean gated;
@@ -58,7 +57,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         this.failures = failures;
         this.connections = connections;
         this.stop = new RabbitStop(container, connections, phaseTimeout, runtime);
-        this.prefetch = new RabbitPrefetch(container, name, this::lease, runtime);
     }
 
     @Override
@@ -92,7 +90,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         container.setAutoStartup(false);
         if (!gated) {
             gated = true;
-            container.addAfterReceivePostProcessors(new Gate(this), prefetch);
+            container.addAfterReceivePostProcessors(new Gate(this));
             stop.applyDefaults();
         }
         MessageListener listener = container.getMessageListener();
@@ -142,7 +140,6 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         failures.forget(container);
         justStarted.set(true);
         if (stop.beforeStart()) {
-            prefetch.beforeStart();
             super.start();
         }
         if (!container.isActive()) {
@@ -153,7 +150,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
     /** Doesn't use the container's stop callback, which is never called if a start is still in progress. */
     @Override
     protected void stop(Runnable whenStopped) {
-        stop.stop(lease(), inFlight() > 0, !prefetch.isLowered());
+        stop.stop(lease(), inFlight() > 0);
         whenStopped.run();
     }
 
@@ -188,15 +185,19 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         }
     }
 
-    /** Warns of the risks that {@link RabbitPrefetch} leaves, if the first message after a start was returned repeatedly. */
+    /**
+     * Warns if the first message after a start was returned repeatedly, which only a quorum queue counts. The container
+     * exposes neither its prefetch nor the queue's delivery limit, so they can't be checked at startup.
+     */
     private void warnOfReturns(Message message) {
-        long returns = justStarted.getAndSet(false) ? RabbitPrefetch.returnsOf(message) : 0;
-        if (returns > 1 && warned.compareAndSet(false, true)) {
+        if (justStarted.getAndSet(false)
+                && message.getMessageProperties().getHeaders().get("x-delivery-count") instanceof Number returns
+                && returns.longValue() > 1
+                && warned.compareAndSet(false, true)) {
             LOG.warn(
                     "Listener {} received a first message that was requeued {} times. Each hand-over requeues the"
                             + " prefetched messages, 250 by default, and a quorum queue drops or dead-letters them at"
-                            + " its delivery-limit. If that limit is below 20, the listener acknowledges messages itself,"
-                            + " or the lease has no state, set spring.rabbitmq.listener.{}.prefetch to 1",
+                            + " its delivery-limit. Set spring.rabbitmq.listener.{}.prefetch to 1, or raise that limit",
                     name(),
                     returns,
                     container instanceof SimpleMessageListenerContainer ? "simple" : "direct");

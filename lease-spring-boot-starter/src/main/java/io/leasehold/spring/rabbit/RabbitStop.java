@@ -55,15 +55,11 @@ final class RabbitStop implements EndpointStop {
         setTimeout(phaseTimeout);
     }
 
-    /**
-     * Returns when the consumers have ended, or their channels were lost or closed at the timeout.
-     *
-     * @param prefetches false if a consumer has one message at most. It is then cancelled before its ack, and so gets no other
-     */
-    void stop(LeaderLease lease, boolean handlesMessages, boolean prefetches) {
+    /** Returns when the consumers have ended, or their channels were lost or closed at the timeout. */
+    void stop(LeaderLease lease, boolean handlesMessages) {
         if (container instanceof SimpleMessageListenerContainer simple) {
             // This returns the messages in their order, before the stop ends. With siblings, they would go to those.
-            container.setForceStop(prefetches && simple.getActiveConsumerCount() == 1);
+            container.setForceStop(simple.getActiveConsumerCount() == 1);
         }
         Runnable stop = () -> stopWithin(container, timeToFinish(lease), handlesMessages);
         List<DirectConsumer> consumers = connections.consumersOf(container);

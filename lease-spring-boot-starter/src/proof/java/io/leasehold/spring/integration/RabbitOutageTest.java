@@ -25,7 +25,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.EnableRabbit;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
@@ -384,8 +383,6 @@ class RabbitOutageTest {
                             : new SimpleRabbitListenerContainerFactory();
             factory.setConnectionFactory(connections);
             factory.setRecoveryInterval(200L);
-            factory.setAcknowledgeMode(
-                    settings.getProperty("acknowledge", AcknowledgeMode.class, AcknowledgeMode.AUTO));
             return factory;
         }
 

@@ -1,8 +1,6 @@
 package io.leasehold.spring.internal.listener;
 
-import io.leasehold.LeaderLease;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -28,16 +26,6 @@ public interface ContainerConnections {
 
     /** Returns null if a running container of this technology needs no help to stop. */
     default @Nullable EndpointStop stopOf(Object container, ApplicationContext context) {
-        return null;
-    }
-
-    /**
-     * To be called once for an endpoint's container, before it starts.
-     *
-     * @return what has to run before each start, or null if the container belongs to another technology
-     */
-    default @Nullable Runnable limitPrefetch(
-            Object candidate, String listener, Supplier<LeaderLease> lease, ApplicationContext context) {
         return null;
     }
 }

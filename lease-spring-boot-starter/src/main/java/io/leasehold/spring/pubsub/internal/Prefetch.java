@@ -3,7 +3,6 @@ package io.leasehold.spring.pubsub.internal;
 import static io.leasehold.spring.pubsub.internal.Subscription.DEFAULT_PREFETCH;
 
 import com.google.api.gax.batching.FlowControlSettings;
-import io.leasehold.spring.internal.listener.StoredLimit;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.LongSupplier;

@@ -5,14 +5,12 @@ import com.google.cloud.spring.pubsub.support.SubscriberFactory;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
-import io.leasehold.spring.internal.listener.StoredLimit;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,7 +69,7 @@ public final class Subscription {
         this.factories = factories;
         this.probe = new SubscriptionProbe(runtime, factories);
         this.subscribers = new Subscribers("", List.of(), fixedLimit(), () -> {});
-        this.stored = storedLimitOf("");
+        this.stored = new StoredLimit("", lease, runtime);
         SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
     }
 
@@ -93,7 +91,7 @@ public final class Subscription {
      */
     public void beforeSubscribe(String name, int batchSize, @Nullable Runnable subscribeAgain) {
         if (subscribers.retire()) {
-            stored = stored.isOf(name) ? stored : storedLimitOf(name);
+            stored = stored.isOf(name) ? stored : new StoredLimit(name, lease, runtime);
             Prefetch prefetch = subscribeAgain == null
                     ? fixedLimit()
                     : new Prefetch(runtime::nowNs, stored, affordableTime(), batchSize);
@@ -101,11 +99,6 @@ public final class Subscription {
                     name, factories.get(), prefetch, Objects.requireNonNullElse(subscribeAgain, () -> {}));
             subscribers.limitNext();
         }
-    }
-
-    /** A new process without a state can't know whether earlier leaders have used up attempts. */
-    private StoredLimit storedLimitOf(String name) {
-        return new StoredLimit(name, OptionalLong.of(Prefetch.SMALLEST), lease, runtime);
     }
 
     private Prefetch fixedLimit() {

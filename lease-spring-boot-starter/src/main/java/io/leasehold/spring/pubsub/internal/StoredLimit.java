@@ -1,4 +1,4 @@
-package io.leasehold.spring.internal.listener;
+package io.leasehold.spring.pubsub.internal;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
@@ -13,55 +13,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The prefetch limit for a listener's next start, on any instance. The lease's state has it only while returns of prefetched messages
- * could do harm. Without a state, only this process knows it. Thread-safe.
+ * The prefetch limit for a listener's next start, on any instance. The lease's state has it only for a subscription that counts delivery
+ * attempts. Without a state, only this process knows it. Thread-safe.
  */
-public final class StoredLimit {
+final class StoredLimit {
     private static final Logger LOG = LoggerFactory.getLogger(StoredLimit.class);
 
-    private final String name;
-    private final OptionalLong unknown;
+    /** For a damaged value, and for a new process without a state, which can't know whether earlier leaders have used up attempts. */
+    private static final OptionalLong UNKNOWN = OptionalLong.of(Prefetch.SMALLEST);
+
+    private final String subscription;
     private final String key;
     private final Supplier<LeaderLease> lease;
     private final LeaseRuntime runtime;
     private final Object committing = new Object();
 
-    private volatile OptionalLong limit;
+    private volatile OptionalLong limit = UNKNOWN;
 
-    /** @param unknown for a damaged value, and for a new process without a state */
-    public StoredLimit(String name, OptionalLong unknown, Supplier<LeaderLease> lease, LeaseRuntime runtime) {
-        this.name = name;
-        this.unknown = unknown;
-        this.limit = unknown;
-        this.key = ReservedEntries.PREFIX + "prefetch/" + name;
+    StoredLimit(String subscription, Supplier<LeaderLease> lease, LeaseRuntime runtime) {
+        this.subscription = subscription;
+        this.key = ReservedEntries.PREFIX + "prefetch/" + subscription;
         this.lease = lease;
         this.runtime = runtime;
     }
 
-    public boolean isOf(String other) {
-        return name.equals(other);
+    boolean isOf(String name) {
+        return subscription.equals(name);
     }
 
     /** Takes the limit from the term's state, without I/O. */
-    public OptionalLong load() {
+    OptionalLong load() {
         lease.get().current().filter(Lease::keepsState).ifPresent(term -> {
             String text = stateOf(term).acknowledged().get(key);
             limit = text == null
                     ? OptionalLong.empty()
-                    : text.matches("[0-9]{1,9}") ? OptionalLong.of(Long.parseLong(text)) : unknown;
+                    : text.matches("[0-9]{1,9}") ? OptionalLong.of(Long.parseLong(text)) : UNKNOWN;
         });
         return limit;
     }
 
-    public OptionalLong get() {
+    OptionalLong get() {
         return limit;
     }
 
-    public void set(long messages) {
+    void set(long messages) {
         change(OptionalLong.of(messages));
     }
 
-    public void remove() {
+    void remove() {
         change(OptionalLong.empty());
     }
 
@@ -84,7 +83,11 @@ public final class StoredLimit {
                 }
             } catch (RuntimeException e) {
                 if (term.isHeld()) {
-                    LOG.warn("{}: can't store the prefetch limit of {}. The next term tries again", term, name, e);
+                    LOG.warn(
+                            "{}: can't store the prefetch limit of {}. The next term tries again",
+                            term,
+                            subscription,
+                            e);
                 }
             }
         }
