@@ -79,10 +79,10 @@ final class HandlerBackOff {
 
     /** @param prefetch how many messages the client holds at most */
     HandlerBackOff(LeaderLease lease, LeaseRuntime runtime, LongSupplier prefetch, KeyOrder order) {
-        this.order = order;
         this.lease = lease;
         this.runtime = runtime;
         this.prefetch = prefetch;
+        this.order = order;
         this.ttlNs = lease.settings().ttl().toNanos();
     }
 
@@ -130,9 +130,8 @@ final class HandlerBackOff {
             failing.add(id);
         }
         boolean ordered = isOrdered(delivery);
-        // With a tiny prefetch, a few bad messages would keep all good ones out. The nack of an ordered message costs
-        // its
-        // whole key an attempt, so a redelivered one waits for one pause, in which another can show an outage.
+        // With a tiny prefetch, a few bad messages would keep all good ones out.
+        // A nack costs a whole key an attempt, so a redelivered message waits one pause for a second failure.
         int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : ordered && attemptOf(delivery) > 1 ? 1 : 2;
         if (!isActive() && failing.size() >= messagesToBegin) {
             sinceNs = nowNs;
@@ -147,15 +146,6 @@ final class HandlerBackOff {
             hold(delivery);
         }
         return isActive();
-    }
-
-    /** Holds an unhandled message behind the held ones of its key. Returns false if there are none, so the caller has to nack it. */
-    synchronized boolean holdBehind(BasicAcknowledgeablePubsubMessage delivery) {
-        if (held.reversed().stream().noneMatch(each -> keyOf(each).equals(keyOf(delivery)))) {
-            return false;
-        }
-        hold(delivery);
-        return true;
     }
 
     /** Removes the latest held delivery of a message, to which the caller then has to reply. Returns null if there is none. */

@@ -17,9 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Keeps the order of an ordering key's messages after a failure, from one start of a listener to its stop. Google's client
  * would go on with the key's prefetched messages. Thread-safe.
  *
- * <p>A message overtakes a failed one only if that has failed again since the message arrived. Until then it is returned unhandled,
- * because the redelivery of the failed one queues behind it. It can't wait for longer, because only its own success tells a bad
- * message from an outage. Under a dead-letter policy, a redelivered message waits only for one that hasn't been tried.
+ * <p>A message overtakes a failed one only right after that has failed again. Until then it is nacked unhandled, because the
+ * redelivery of the failed one queues behind it. It can't wait for longer, because only its own success tells a bad message from an
+ * outage.
+ *
+ * <p>After a first failure, the whole key goes back to the server, whose retry policy may outlast the outage. From then on, the
+ * back-off can hold the key's messages, and the first one is retried locally before each later one.
  */
 final class KeyOrder {
     /** How long later messages wait for one that doesn't return. */
@@ -36,12 +39,16 @@ final class KeyOrder {
         long failed;
 
         long sinceNs = runtime.nowNs();
-        int waits;
 
-        boolean holdsUp(Place later, PubsubMessage message) {
-            boolean canSpareAttempt =
-                    failed == 0 ? !Subscription.mayBeLastAttempt(message) : Subscription.attemptOf(message) <= 1;
-            return canSpareAttempt && failed < later.arrived && runtime.nowNs() - sinceNs < KEY_TIME.toNanos();
+        /** Whether its latest failure wasn't its first, or was a redelivery. */
+        boolean repeated;
+
+        /** Under a dead-letter policy, a redelivered message waits only for one that hasn't been tried. */
+        boolean holdsUp(Place later, PubsubMessage message, boolean retried) {
+            boolean waits = failed == 0
+                    ? !Subscription.mayBeLastAttempt(message)
+                    : !retried && failed < later.arrived && Subscription.attemptOf(message) <= 1;
+            return waits && runtime.nowNs() - sinceNs < KEY_TIME.toNanos();
         }
     }
 
@@ -89,31 +96,31 @@ final class KeyOrder {
         }
     }
 
+    /** Whether an earlier message of its key has one of the ids. */
+    synchronized boolean follows(PubsubMessage message, Set<String> ids) {
+        return ids.stream().anyMatch(lineOf(message)::containsKey);
+    }
+
+    /** Whether the message has failed for the first time, so that its key has yet to go back to the server. */
+    synchronized boolean hasFailedOnce(PubsubMessage message) {
+        Place own = lineOf(message).get(message.getMessageId());
+        return own != null && !own.repeated;
+    }
+
     /**
-     * Whether a queued message has to be returned unhandled.
+     * Whether a queued message has to be nacked unhandled.
      *
      * @param ahead the ids of the messages that come before it in the same call
-     * @param backsOff whether all messages are failing. It then waits once more behind two others
+     * @param retried whether the key's first message has just had its turn
      */
-    synchronized boolean hasToWait(PubsubMessage message, Set<String> ahead, boolean backsOff) {
+    synchronized boolean hasToWait(PubsubMessage message, Set<String> ahead, boolean retried) {
         Map<String, Place> line = lineOf(message);
         Place own = line.get(message.getMessageId());
-        if (own == null) {
-            return false;
-        }
-        List<Place> earlier = line.entrySet().stream()
-                .takeWhile(each -> each.getValue().arrived < own.arrived)
-                .filter(each -> !ahead.contains(each.getKey()))
-                .map(Map.Entry::getValue)
-                .toList();
-        // Trying a backlog can take so long that the outage ends meanwhile.
-        boolean sparesOutage = backsOff
-                && earlier.size() > 1
-                && own.failed == 0
-                && Math.max(own.waits + 1, Subscription.attemptOf(message)) <= 2;
-        boolean waits = sparesOutage || earlier.stream().anyMatch(each -> each.holdsUp(own, message));
-        own.waits += waits ? 1 : 0;
-        return waits;
+        return own != null
+                && line.entrySet().stream()
+                        .takeWhile(each -> each.getValue().arrived < own.arrived)
+                        .anyMatch(each -> !ahead.contains(each.getKey())
+                                && each.getValue().holdsUp(own, message, retried));
     }
 
     /** Whether this is the first failed delivery of a message whose order matters. */
@@ -131,6 +138,7 @@ final class KeyOrder {
     synchronized void failed(PubsubMessage message, boolean held) {
         if (appliesTo(message) && !overtaken.contains(message.getMessageId())) {
             Place own = placeOf(message);
+            own.repeated = own.failed != 0 || Subscription.attemptOf(message) > 1;
             own.failed = own.failed != 0 && !held ? Long.MAX_VALUE : ++events;
             own.sinceNs = runtime.nowNs();
         }

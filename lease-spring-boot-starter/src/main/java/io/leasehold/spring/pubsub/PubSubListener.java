@@ -251,31 +251,31 @@ sealed class PubSubListener extends ListenerContainer implements LeaderContainer
     }
 
     /**
-     * Returns the message unhandled if it would overtake a failed one of its ordering key, and tells whether it has. The server
-     * doesn't send a message again that the back-off holds, so that one is retried here first.
+     * Nacks the message if it would overtake a failed one of its ordering key, and tells whether it has. The server doesn't send a
+     * message again while the back-off holds it, so that one is first nacked or retried here.
      *
      * @param ahead the ids of the messages that come before it in the same call
      */
     final boolean keptBehind(BasicAcknowledgeablePubsubMessage delivery, Set<String> ahead) {
         HandlerBackOff current = backOff;
         KeyOrder keys = order;
-        String first = keys.queue(delivery.getPubsubMessage());
+        PubsubMessage message = delivery.getPubsubMessage();
+        String first = keys.queue(message);
         if (first == null) {
             return false;
         }
-        BasicAcknowledgeablePubsubMessage held = current == null || ahead.contains(first) ? null : current.take(first);
-        if (held != null) {
+        boolean retried = keys.follows(message, ahead);
+        BasicAcknowledgeablePubsubMessage held = current == null || retried ? null : current.take(first);
+        if (held != null && keys.hasFailedOnce(held.getPubsubMessage())) {
+            Future<Void> unused = held.nack();
+        } else if (held != null) {
             handleAndReply(held);
+            retried = true;
         }
-        if (!keys.hasToWait(delivery.getPubsubMessage(), ahead, backsOff())) {
+        if (!keys.hasToWait(message, ahead, retried)) {
             return false;
         }
-        // Behind a held message, it would otherwise return ten times a second.
-        if (current != null && current.holdBehind(delivery)) {
-            subscription.holds(current.held());
-        } else {
-            Future<Void> unused = delivery.nack();
-        }
+        Future<Void> unused = delivery.nack();
         return true;
     }
 

@@ -52,6 +52,7 @@ class OrderingOnFakeCheck {
     private final Queue<String> stored = new ConcurrentLinkedQueue<>();
     private final Queue<String> failed = new ConcurrentLinkedQueue<>();
     private volatile Predicate<String> fails = _ -> false;
+    private volatile int failedBeforeFirstStore;
     private @Nullable Subscriber plain;
 
     @SuppressWarnings("NullAway.Init")
@@ -88,23 +89,22 @@ class OrderingOnFakeCheck {
         keys(keys).forEach(key -> assertThat(storedOf(key)).isEqualTo(texts(key, 1, seconds + 4)));
     }
 
+    /** No time passes after the recovery, so the back-off nacks nothing by itself. */
     @ParameterizedTest
     @EnumSource(names = {"CONTAINER", "BATCHES"})
     void aHeldMessageIsRetriedBeforeTheNextOfItsKey(Receiver receiver) {
-        server.setPolicies(Duration.ofHours(1), 10);
+        server.setPolicies(Duration.ZERO, 10);
         fails = _ -> true;
+        keys(2).forEach(key -> publish(key, 1, 1));
         start(receiver);
-        failUntilNacked("a");
-        publish("b", 1, 1);
-        await().until(() -> failed.contains("b-1"));
-        awaitNoCalls();
-        // The retries end, and the pause of the back-off doesn't.
-        clock.advance(KeyRetries.RETRY_TIME.dividedBy(2));
+        await().until(() -> !failed.isEmpty());
+        runFor(20);
+        await().until(() -> server.outstanding() == 2);
 
         recover();
-        publish("b", 2, 2);
+        publish("k0", 2, 2);
 
-        await().untilAsserted(() -> assertThat(stored).containsExactly("b-1", "b-2"));
+        await().untilAsserted(() -> assertThat(storedOf("k0")).containsExactly("k0-1", "k0-2"));
     }
 
     /** The plain client would use up the attempts within a second. */
@@ -213,19 +213,26 @@ class OrderingOnFakeCheck {
         assertThat(storedOf("a")).containsExactly("a-1", "a-3", "a-4", "a-5");
     }
 
-    /** The back-off holds both, as in an outage. */
-    @Test
-    void twoBadMessagesOnAQuietSubscriptionHoldUpNoLaterOne() {
-        server.setPolicies(Duration.ZERO, 5);
-        fails = text -> text.endsWith("-1");
-        keys(2).forEach(key -> publish(key, 1, 1));
-        start(Receiver.CONTAINER);
+    /** The back-off holds them, as in an outage. The clock stands still meanwhile, so none of its pauses ends. */
+    @ParameterizedTest
+    @CsvSource({"CONTAINER, 2, 1", "CONTAINER, 1, 2", "CONTAINER, 1, 6", "BATCHES, 1, 2"})
+    void heldBadMessagesHoldUpNoLaterOne(Receiver receiver, int keys, int bad) {
+        server.setPolicies(Duration.ZERO, 10);
+        fails = text -> keys(keys).stream().anyMatch(key -> texts(key, 1, bad).contains(text));
+        keys(keys).forEach(key -> publish(key, 1, bad));
+        start(receiver);
+        await().until(() -> !failed.isEmpty());
         runFor(20);
-        await().until(() -> server.outstanding() == 2);
+        await().until(() -> server.outstanding() == keys * bad);
+        awaitNoCalls();
+        long before = timesFailed("k0-1");
 
-        publish("k0", 2, 2);
+        publish("k0", bad + 1, bad + 100);
 
-        await().until(() -> stored.contains("k0-2"));
+        await().until(() -> storedOf("k0").size() == 100);
+        assertThat(failed.stream().limit(failedBeforeFirstStore))
+                .filteredOn("k0-1"::equals)
+                .hasSizeLessThan((int) before + 5);
     }
 
     @Test
@@ -310,6 +317,9 @@ class OrderingOnFakeCheck {
         if (!refused.isEmpty()) {
             failed.addAll(refused);
             throw new IllegalStateException("The database has refused a message");
+        }
+        if (stored.isEmpty()) {
+            failedBeforeFirstStore = failed.size();
         }
         stored.addAll(texts);
     }
