@@ -55,15 +55,11 @@ final class HandlerBackOff {
 
     private final List<BasicAcknowledgeablePubsubMessage> held = new ArrayList<>();
 
-    /** If one fails again, it goes to the front, because a key's held messages have to stay in their order. */
+    /** If one fails again, it goes to the front. Otherwise its key's later messages would be nacked before it, and again with it. */
     private final Set<BasicAcknowledgeablePubsubMessage> taken = new HashSet<>();
 
     private Future<?> alarm = CompletableFuture.completedFuture(null);
     private boolean closed;
-
-    /** Whether a message with a key has been nacked to confirm the outage. A further nack could postpone its return. */
-    private boolean awaitsWitness;
-
     private long failures;
     private String cause = "";
     private long sinceNs;
@@ -129,16 +125,16 @@ final class HandlerBackOff {
         if (!failsBeyondPrefetch()) {
             failing.add(id);
         }
-        boolean ordered = isOrdered(delivery);
+        // The nack of an ordered message costs its whole key an attempt. Once it has had one, it waits a pause
+        // for a second failure, and the longest pause in an outage.
+        boolean savesKey = order.appliesTo(delivery.getPubsubMessage()) && attemptOf(delivery) > 1;
         // With a tiny prefetch, a few bad messages would keep all good ones out.
-        // A nack costs a whole key an attempt, so a redelivered message waits one pause for a second failure.
-        int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : ordered && attemptOf(delivery) > 1 ? 1 : 2;
+        int messagesToBegin = prefetch.getAsLong() < OUTAGE ? OUTAGE : savesKey ? 1 : 2;
         if (!isActive() && failing.size() >= messagesToBegin) {
             sinceNs = nowNs;
             pauseNs = Math.max(1, lease.settings().retryDelay().toNanos());
         }
-        // An earlier leader has been through the short pauses, and each further one can cost a whole key an attempt.
-        if (ordered && attemptOf(delivery) >= OWN_ATTEMPTS && failing.size() >= OUTAGE && pauseNs < longestPauseNs()) {
+        if (savesKey && failing.size() >= OUTAGE && pauseNs < longestPauseNs()) {
             pauseNs = longestPauseNs();
             retryAfter(pauseNs);
         }
@@ -213,10 +209,9 @@ final class HandlerBackOff {
         if (!isActive() || !hasDeadLetterPolicy || !expectsOffer()) {
             nackAll();
         } else if (fewestAttempts < OWN_ATTEMPTS || isLateRetryDue() || needsRoom) {
-            boolean confirms = failing.size() >= OUTAGE && isLateRetryDue();
-            BasicAcknowledgeablePubsubMessage next = confirms ? witness() : nextToRetry();
-            awaitsWitness |= confirms && isOrdered(next);
-            nackFrom(next);
+            BasicAcknowledgeablePubsubMessage next = nextToRetry();
+            held.remove(next);
+            Future<Void> unused = next.nack();
         }
         if (!held.isEmpty()) {
             retryAfter(pauseNs);
@@ -244,7 +239,7 @@ final class HandlerBackOff {
         long ttls = (runtime.nowNs() - sinceNs) / ttlNs;
         return failing.size() < OUTAGE
                 ? retried < Math.min(held.size(), ttls)
-                : ttls > 0 && !isConfirmed() && !awaitsWitness && canConfirm();
+                : ttls > 0 && !isConfirmed() && canConfirm();
     }
 
     /** Whether a call has failed a ttl after the back-off began. A nack doesn't count, because the handler may have recovered. */
@@ -252,14 +247,16 @@ final class HandlerBackOff {
         return lastFailureNs - sinceNs >= ttlNs;
     }
 
-    /** False if no attempt can be spared for that. */
+    /**
+     * False if no held message has an attempt to spare. The nack of an ordered message may have no effect, because an earlier nack has
+     * already made the server deliver it again.
+     */
     private boolean canConfirm() {
-        return awaitsWitness || held.isEmpty() || attemptOf(witness()) <= OWN_ATTEMPTS;
-    }
-
-    /** The message whose redelivery is to confirm the outage. The last of a key takes no other with it. */
-    private BasicAcknowledgeablePubsubMessage witness() {
-        return isOrdered(held.getLast()) ? held.getLast() : leastTried();
+        return held.isEmpty()
+                || (attemptOf(leastTried()) <= OWN_ATTEMPTS
+                        && held.stream()
+                                .allMatch(each ->
+                                        each.getPubsubMessage().getOrderingKey().isEmpty()));
     }
 
     private long longestPauseNs() {
@@ -295,7 +292,6 @@ final class HandlerBackOff {
     private void reset() {
         failing.clear();
         taken.clear();
-        awaitsWitness = false;
         failures = 0;
         pauseNs = 0;
         nackAll();
@@ -308,26 +304,6 @@ final class HandlerBackOff {
             Future<Void> unused = delivery.nack();
         }
         held.clear();
-    }
-
-    /** Also nacks the later messages of its key, because the server sends them again anyway. */
-    private void nackFrom(BasicAcknowledgeablePubsubMessage first) {
-        List<BasicAcknowledgeablePubsubMessage> returned = held.subList(held.indexOf(first), held.size()).stream()
-                .filter(each ->
-                        each.equals(first) || (isOrdered(first) && keyOf(each).equals(keyOf(first))))
-                .toList();
-        held.removeAll(Set.copyOf(returned));
-        for (BasicAcknowledgeablePubsubMessage delivery : returned) {
-            Future<Void> unused = delivery.nack();
-        }
-    }
-
-    private boolean isOrdered(BasicAcknowledgeablePubsubMessage delivery) {
-        return order.appliesTo(delivery.getPubsubMessage());
-    }
-
-    private static String keyOf(BasicAcknowledgeablePubsubMessage delivery) {
-        return delivery.getPubsubMessage().getOrderingKey();
     }
 
     private static int attemptOf(BasicAcknowledgeablePubsubMessage delivery) {

@@ -131,7 +131,7 @@ final class KeyOrder {
 
     /**
      * A message that is nacked after its second failure holds up no other, because the server sends the next ones right behind
-     * its redelivery.
+     * its redelivery. Neither does one that may be dead-lettered.
      *
      * @param held whether the back-off holds the message
      */
@@ -139,7 +139,8 @@ final class KeyOrder {
         if (appliesTo(message) && !overtaken.contains(message.getMessageId())) {
             Place own = placeOf(message);
             own.repeated = own.failed != 0 || Subscription.attemptOf(message) > 1;
-            own.failed = own.failed != 0 && !held ? Long.MAX_VALUE : ++events;
+            boolean losesPlace = (own.failed != 0 && !held) || Subscription.mayBeLastAttempt(message);
+            own.failed = losesPlace ? Long.MAX_VALUE : ++events;
             own.sinceNs = runtime.nowNs();
         }
     }

@@ -110,7 +110,7 @@ class OrderingOnFakeCheck {
     /** The plain client would use up the attempts within a second. */
     @ParameterizedTest
     @CsvSource({"CONTAINER, 2", "CONTAINER, 5", "BATCHES, 5"})
-    void anOutageWithoutARetryPolicyCostsNeitherMessagesNorOrderNorTheLease(Receiver receiver, int keys) {
+    void anOutageWithoutARetryPolicyCostsNeitherMessagesNorOrder(Receiver receiver, int keys) {
         server.setPolicies(Duration.ZERO, 5);
         fails = _ -> true;
         keys(keys).forEach(key -> publish(key, 1, 10));
@@ -120,10 +120,8 @@ class OrderingOnFakeCheck {
         recover();
         runUntil(Duration.ofSeconds(1), () -> Set.copyOf(stored).size() == 10 * keys);
 
-        assertThat(Duration.ofNanos(clock.nanoTime())).isLessThan(Duration.ofMinutes(1));
         keys(keys).forEach(key -> assertThat(storedOf(key)).isEqualTo(texts(key, 1, 10)));
         assertThat(server.deadLetters()).isEmpty();
-        assertThat(leader.events().published()).noneMatch(LeadershipLost.class::isInstance);
     }
 
     @Test
@@ -211,6 +209,19 @@ class OrderingOnFakeCheck {
 
         assertThat(server.deadLetters()).containsExactly("a-2");
         assertThat(storedOf("a")).containsExactly("a-1", "a-3", "a-4", "a-5");
+    }
+
+    @Test
+    void noMessageWaitsForOneThatWasDeadLettered() {
+        server.setPolicies(RETRY_POLICY, 5);
+        fails = "a-1"::equals;
+        publish("a", 1, 1);
+        start(Receiver.CONTAINER);
+        runUntil(Duration.ofSeconds(1), () -> !server.deadLetters().isEmpty());
+
+        publish("a", 2, 2);
+
+        await().untilAsserted(() -> assertThat(stored).containsExactly("a-2"));
     }
 
     /** The back-off holds them, as in an outage. The clock stands still meanwhile, so none of its pauses ends. */

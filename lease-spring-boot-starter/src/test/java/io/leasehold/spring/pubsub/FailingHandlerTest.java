@@ -136,6 +136,20 @@ class FailingHandlerTest {
         assertThat(sent).allMatch(message -> message.replies.contains("ack"));
     }
 
+    /** The nack of such a message may have no effect, so no failure would confirm the outage. */
+    @Test
+    void failingMessagesWithOrderingKeysMoveTheLeaseWithoutReturning() {
+        deadLetterPolicy = true;
+        retryDelay = Duration.ofHours(1);
+        pubSub.setOrderingKey("a");
+        start();
+        sendBad(20);
+
+        runFor(35);
+
+        assertOffered();
+    }
+
     /** Earlier leaders have used up so many attempts. */
     @ParameterizedTest
     @CsvSource({"0, false", "2, false", "2, true", "3, false"})

@@ -34,6 +34,7 @@ public final class MockPubSub {
     private volatile long prefetch = 1000;
     private final Queue<Delivery> deliveries = new ConcurrentLinkedQueue<>();
     private volatile boolean awaitsReplies;
+    private volatile String orderingKey = "";
 
     public MockPubSub() {
         when(template.subscribe(any(), any())).thenAnswer(call -> {
@@ -73,6 +74,11 @@ public final class MockPubSub {
         prefetch = messages;
     }
 
+    /** For the next messages. */
+    public void setOrderingKey(String key) {
+        orderingKey = key;
+    }
+
     /** The subscriptions that have a running subscriber. */
     public Set<String> open() {
         return Set.copyOf(open);
@@ -93,6 +99,7 @@ public final class MockPubSub {
                 subscription,
                 PubsubMessage.newBuilder()
                         .setMessageId(id)
+                        .setOrderingKey(orderingKey)
                         .setData(ByteString.copyFromUtf8(data))
                         .putAllAttributes(attributes)
                         .build(),
