@@ -132,12 +132,14 @@ class OrderingOnFakeCheck {
         start(Receiver.CONTAINER);
         LeaderLifecycle lifecycle = leader.context().getBean(LeaderLifecycle.class);
         for (int i = 0; i < 2; i++) {
-            runFor(5);
+            failUntilHeld();
             lifecycle.pause("orders");
-            runUntil(() -> server.outstanding() == 0 && server.openStreams() == 0);
+            await().until(() -> server.openStreams() == 0);
+            runUntil(() -> server.outstanding() == 0);
+            failed.clear();
             lifecycle.resume("orders");
         }
-        runFor(5);
+        failUntilHeld();
 
         recover();
         runUntil(() -> Set.copyOf(stored).size() + server.deadLetters().size() >= 50);
@@ -260,6 +262,15 @@ class OrderingOnFakeCheck {
                                 && lost.reason() == SurrenderReason.LISTENER_FAILED));
 
         assertThat(server.mostAttempts()).isLessThanOrEqualTo(5);
+    }
+
+    /** Ends the retries in one step. The clock would otherwise run ahead of the client, and end pauses of the back-off too. */
+    private void failUntilHeld() {
+        await().until(() -> !failed.isEmpty());
+        awaitNoCalls();
+        clock.advance(KeyRetries.RETRY_TIME);
+        await().until(() -> Set.copyOf(failed).size() >= 10);
+        awaitNoCalls();
     }
 
     private void failUntilNacked(String key) {
