@@ -9,6 +9,7 @@ import io.leasehold.spring.support.ManualScheduler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,20 +50,27 @@ class FirstRecordsTest {
         cluster.stopLeaseClocks();
     }
 
-    private Instance start(SchedulingConfigurer configurer) {
+    private Instance start(BiConsumer<Instance, ScheduledTaskRegistrar> beforeScheduling) {
         AnnotationConfigApplicationContext context = cluster.prepare(NoJob.class);
         ManualScheduler scheduler = new ManualScheduler(at("01 01:00"));
         for (int bean = 0; bean < BEANS; bean++) {
             context.registerBean("jobs" + bean, Jobs.class);
         }
         context.registerBean("taskScheduler", ManualScheduler.class, () -> scheduler);
-        context.registerBean("configurer", SchedulingConfigurer.class, () -> configurer);
+        Instance instance = new Instance(context, scheduler);
+        context.registerBean(
+                "configurer", SchedulingConfigurer.class, () -> tasks -> beforeScheduling.accept(instance, tasks));
         context.refresh();
-        return new Instance(context, scheduler);
+        return instance;
     }
 
     private Instance start() {
-        return start(registrar -> {});
+        return start((_, _) -> {});
+    }
+
+    /** A term that began while Spring schedules the jobs would commit the first ones separately. */
+    private Instance lead() {
+        return start((instance, _) -> instance.awaitLeading());
     }
 
     /** The commits of all terms. Each later term also raises the sequence when it opens the state. */
@@ -81,7 +89,7 @@ class FirstRecordsTest {
 
     @Test
     void aFirstStartCommitsOnce() {
-        Instance leader = start().awaitLeading();
+        Instance leader = lead();
 
         assertThat(records(leader.stored())).hasSize(SCHEDULES);
         assertThat(commits()).isOne();
@@ -99,10 +107,10 @@ class FirstRecordsTest {
 
     @Test
     void jobsThatAreSwitchedOffShareOneCommit() {
-        start().awaitLeading().stop();
+        lead().stop();
         cluster.set("nightly=-");
 
-        Instance leader = start().awaitLeading();
+        Instance leader = lead();
 
         assertThat(records(leader.stored()))
                 .filteredOn(text -> text.contains("cron -"))
@@ -112,7 +120,7 @@ class FirstRecordsTest {
 
     /** The last tasks never arrive, so the records wait for the lease's poll. */
     private Instance startWithoutTheLastTasks() {
-        return start(FirstRecordsTest::removeIntervals).awaitLeading();
+        return start((_, tasks) -> removeIntervals(tasks)).awaitLeading();
     }
 
     private static void removeIntervals(ScheduledTaskRegistrar registrar) {
