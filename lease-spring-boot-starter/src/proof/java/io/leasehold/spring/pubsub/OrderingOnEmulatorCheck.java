@@ -78,8 +78,8 @@ class OrderingOnEmulatorCheck {
             AtomicInteger failures = new AtomicInteger();
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
-                // The call and its retry fail, and before them the batch.
-                if (text.equals("a-3") && failures.incrementAndGet() <= (batches ? 3 : 2)) {
+                // The call and its retry fail. A batch fails before them, unless the message has arrived alone.
+                if (text.equals("a-3") && failures.getAndAdd(shop.callSize == 1 ? 1 : 0) < 2) {
                     shop.clock.skip(KeyRetries.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
@@ -238,6 +238,7 @@ class OrderingOnEmulatorCheck {
         final LeaseStore leases = MemoryStores.lease();
         final StateStore states = MemoryStores.state();
         TestClock clock = TestClock.running();
+        volatile int callSize;
 
         Shop(boolean ordered, boolean deadLetters) {
             emulator.create(name, ordered, deadLetters ? 5 : 0);
@@ -254,6 +255,7 @@ class OrderingOnEmulatorCheck {
         /** A call stores all of its messages or none. */
         Replica start(boolean batches, Consumer<String> check) {
             Consumer<List<String>> store = texts -> {
+                callSize = texts.size();
                 texts.forEach(check);
                 stored.addAll(texts);
             };
