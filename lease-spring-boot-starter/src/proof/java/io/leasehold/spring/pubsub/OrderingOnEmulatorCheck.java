@@ -79,7 +79,10 @@ class OrderingOnEmulatorCheck {
             shop.publish("a", 0, 30);
             shop.start(batches, text -> {
                 // The call and its retry fail. A batch fails before them, unless the message has arrived alone.
-                if (text.equals("a-3") && failures.getAndAdd(shop.callSize == 1 ? 1 : 0) < 2) {
+                if (text.equals("a-3") && failures.get() < 2) {
+                    if (shop.callSize == 1) {
+                        failures.incrementAndGet();
+                    }
                     shop.clock.skip(KeyRetries.RETRY_TIME);
                     throw new IllegalStateException("The row is locked");
                 }
