@@ -1,7 +1,6 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
-import io.leasehold.spring.internal.listener.ContainerConnections;
 import io.leasehold.spring.internal.listener.EndpointStop;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,8 +23,6 @@ final class RabbitEndpoint extends ContainerEndpoint {
         super(endpoint, context);
         this.endpoint = endpoint;
         this.context = context;
-        context.getBeanProvider(ContainerConnections.class, false)
-                .forEach(technology -> technology.prepare(FlowSources.containerOf(endpoint)));
     }
 
     /** The destination is an exchange. The binder shows the queues only in the endpoint's name. */

@@ -7,21 +7,16 @@ import io.leasehold.spring.internal.listener.EndpointStop;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import java.lang.ref.WeakReference;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.amqp.core.Message;
 import org.springframework.amqp.event.AmqpEvent;
 import org.springframework.amqp.rabbit.connection.ChannelProxy;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
-import org.springframework.amqp.rabbit.listener.AsyncConsumerRestartedEvent;
 import org.springframework.amqp.rabbit.listener.AsyncConsumerStartedEvent;
-import org.springframework.amqp.rabbit.listener.BlockingQueueConsumer;
 import org.springframework.amqp.rabbit.listener.ListenerContainerConsumerFailedEvent;
 import org.springframework.amqp.rabbit.listener.ListenerContainerConsumerTerminatedEvent;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
@@ -34,7 +29,6 @@ import org.springframework.context.ApplicationListener;
  */
 final class RabbitConnections implements ContainerConnections, ApplicationListener<AmqpEvent> {
     private final Map<AbstractMessageListenerContainer, Consumers> containers = new WeakHashMap<>();
-    private final Map<AbstractMessageListenerContainer, LastDeliveries> lastDeliveries = new WeakHashMap<>();
     private final RabbitQueues queues;
 
     RabbitConnections(RabbitQueues queues) {
@@ -83,18 +77,6 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
     }
 
     @Override
-    public void prepare(@Nullable Object candidate) {
-        if (candidate instanceof SimpleMessageListenerContainer container && !container.isActive()) {
-            container.removeAfterReceivePostProcessor(lastDeliveriesOf(container));
-            container.addAfterReceivePostProcessors(lastDeliveriesOf(container));
-        }
-    }
-
-    synchronized LastDeliveries lastDeliveriesOf(AbstractMessageListenerContainer container) {
-        return lastDeliveries.computeIfAbsent(container, added -> new LastDeliveries());
-    }
-
-    @Override
     public EndpointStop stopOf(Object container, ApplicationContext context) {
         return new RabbitStop(
                 (AbstractMessageListenerContainer) container,
@@ -109,17 +91,6 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
                 .flatMap(consumers -> consumers.started.entrySet().stream())
                 .map(each -> new DirectConsumer(each.getKey(), each.getValue().get()))
                 .toList();
-    }
-
-    /** The consumer of a simple container that has received a message. Empty if a custom strategy gives several its tag. */
-    synchronized Optional<BlockingQueueConsumer> consumerOf(
-            AbstractMessageListenerContainer container, Message message) {
-        String tag = message.getMessageProperties().getConsumerTag();
-        List<BlockingQueueConsumer> matches = Stream.ofNullable(containers.get(container))
-                .flatMap(consumers -> consumers.simple.stream())
-                .filter(each -> each.getConsumerTags().contains(tag))
-                .toList();
-        return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
     }
 
     /** A stopping container waits until the broker confirms each consumer's cancellation, even on a closed channel. */
@@ -159,8 +130,6 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
          */
         private final Map<DefaultConsumer, WeakReference<Channel>> started = new WeakHashMap<>();
 
-        private final Set<BlockingQueueConsumer> simple = Collections.newSetFromMap(new WeakHashMap<>());
-
         /** Without a failure, the application has removed the consumers. */
         private boolean failed;
 
@@ -173,12 +142,6 @@ final class RabbitConnections implements ContainerConnections, ApplicationListen
                         new WeakReference<>(
                                 channel instanceof ChannelProxy proxy ? proxy.getTargetChannel() : channel));
                 failed = false;
-            } else if (event instanceof AsyncConsumerStartedEvent start
-                    && start.getConsumer() instanceof BlockingQueueConsumer consumer) {
-                simple.add(consumer);
-            } else if (event instanceof AsyncConsumerRestartedEvent restart
-                    && restart.getNewConsumer() instanceof BlockingQueueConsumer consumer) {
-                simple.add(consumer);
             } else if (event instanceof ListenerContainerConsumerFailedEvent
                     || event instanceof ListenerContainerConsumerTerminatedEvent) {
                 failed = true;

@@ -90,7 +90,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
         container.setAutoStartup(false);
         if (!gated) {
             gated = true;
-            container.addAfterReceivePostProcessors(new Gate(this), connections.lastDeliveriesOf(container));
+            container.addAfterReceivePostProcessors(new Gate(this));
             stop.applyDefaults();
         }
         MessageListener listener = container.getMessageListener();
@@ -214,7 +214,7 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
                 container.leave();
                 container.requireNotStopping();
             } catch (ImmediateRequeueAmqpException refused) {
-                container.stop.beforeRefusing(message);
+                container.stop.awaitCancelledConsumers();
                 throw refused;
             }
             container.warnOfReturns(message);

@@ -7,15 +7,11 @@ import io.leasehold.spring.internal.listener.EndpointStop;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.rabbit.RabbitConnections.DirectConsumer;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.connection.RabbitUtils;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
@@ -28,8 +24,6 @@ import org.springframework.context.Lifecycle;
  * container's {@code forceStop} and {@code shutdownTimeout}, which have no public getters. Thread-safe.
  */
 final class RabbitStop implements EndpointStop {
-    private static final Logger LOG = LoggerFactory.getLogger(RabbitContainer.class);
-
     /** Spring AMQP's default shutdown timeout. */
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(5);
 
@@ -38,7 +32,6 @@ final class RabbitStop implements EndpointStop {
 
     private final AbstractMessageListenerContainer container;
     private final RabbitConnections connections;
-    private final LastDeliveries lastDeliveries;
     private final Duration phaseTimeout;
     private final LeaseRuntime runtime;
     private @Nullable Long firstReturnNs;
@@ -51,7 +44,6 @@ final class RabbitStop implements EndpointStop {
             LeaseRuntime runtime) {
         this.container = container;
         this.connections = connections;
-        this.lastDeliveries = connections.lastDeliveriesOf(container);
         this.phaseTimeout = phaseTimeout;
         this.runtime = runtime;
     }
@@ -67,7 +59,7 @@ final class RabbitStop implements EndpointStop {
     void stop(LeaderLease lease, boolean handlesMessages) {
         if (container instanceof SimpleMessageListenerContainer simple) {
             // This returns the messages in their order, before the stop ends. With siblings, they would go to those.
-            container.setForceStop(simple.getActiveConsumerCount() == 1 && !nacks());
+            container.setForceStop(simple.getActiveConsumerCount() == 1);
         }
         Runnable stop = () -> stopWithin(container, timeToFinish(lease), handlesMessages);
         List<DirectConsumer> consumers = connections.consumersOf(container);
@@ -103,39 +95,9 @@ final class RabbitStop implements EndpointStop {
 
     /** A second stop returns at once, and makes the container reject further messages. Without acks, they would be lost. */
     private synchronized void requeuePrefetched() {
-        if (!stopping || container.isActive()) {
-            return;
-        }
-        if (nacks()) {
-            lastDeliveries.refuseAfter(this::nackPrefetched);
-        } else if (!container.getAcknowledgeMode().isAutoAck()) {
+        if (stopping && !container.isActive() && !container.getAcknowledgeMode().isAutoAck()) {
             container.stop();
         }
-    }
-
-    /** A direct container or a transaction would settle a refused message again, which is a protocol error. */
-    private boolean nacks() {
-        return lastDeliveries.seen()
-                && container instanceof SimpleMessageListenerContainer
-                && !container.isChannelTransacted()
-                && !container.getAcknowledgeMode().isAutoAck();
-    }
-
-    /**
-     * Returns all messages of a cancelled consumer, and closes its channel. It has to run on the consumer's thread. It
-     * sends one nack, because the broker can discard a long series of them when the channel closes.
-     */
-    private void nackPrefetched(Message refused) {
-        connections.consumerOf(container, refused).ifPresent(consumer -> {
-            try {
-                if (consumer.getChannel().isOpen()) {
-                    consumer.getChannel().basicNack(0, true, true);
-                }
-            } catch (IOException | RuntimeException e) {
-                LOG.debug("Can't nack the prefetched messages. They return when their channel closes", e);
-            }
-            consumer.forceCloseAndClearQueue();
-        });
     }
 
     private void stopWithin(Lifecycle target, Duration timeout, boolean handlesMessages) {
@@ -149,7 +111,6 @@ final class RabbitStop implements EndpointStop {
         } finally {
             applyDefaults();
             setStopping(false);
-            lastDeliveries.reset();
         }
         // The cancellation of a lost consumer opens a new channel if the broker is back.
         consumers.stream().filter(each -> each.consumer().getChannel().isOpen()).forEach(DirectConsumer::endIfClosed);
@@ -189,11 +150,8 @@ final class RabbitStop implements EndpointStop {
     }
 
     /** Delays the return of a message, which would otherwise go to each consumer that isn't cancelled yet. */
-    void beforeRefusing(Message message) {
+    void awaitCancelledConsumers() {
         Waits.pollWhile(container::isRunning, CANCEL_TIME.minusNanos(sinceFirstReturnNs()));
-        if (!container.isActive() && nacks()) {
-            nackPrefetched(message);
-        }
     }
 
     private synchronized long sinceFirstReturnNs() {

@@ -14,12 +14,6 @@
  * <p>A direct container, or one with several consumers, holds its prefetched messages for up to a second while it
  * cancels the consumers. A simple container notices a stop only after its receive timeout, one second by default.
  *
- * <p>With RabbitMQ 4.3 or later, a simple container saves the prefetched messages that are about to exceed a quorum queue's
- * default delivery limit. Its stop then also takes that second, and returns them with a nack, which the queue doesn't
- * count. Such a stop may reorder them, and waits for the back-off of a retry. The queue still counts a return after a crash or
- * {@code context.stop()}, if the running message fails or outlasts the stop, on a transacted channel, if consumers share
- * a tag, or if the listener has passed them on without an ack.
- *
  * <p>If a message fails during a hand-over, its channel is closed, and its remaining retries are refused. They go on
  * while the term lasts with an auto-delete queue, because they have the only copy. They also go on with the mode
  * {@code MANUAL}, because the listener may have acknowledged the message. With message ids,

@@ -18,11 +18,10 @@ import org.springframework.util.FileSystemUtils;
 
 /** A RabbitMQ node as a child process, with ports, files, a cookie and a port mapper of its own. */
 public final class RabbitNode {
-    private static final Path DEBIAN = Path.of("/usr/lib/rabbitmq/bin/rabbitmq-server");
+    private static final Path PROGRAM = Path.of("/usr/lib/rabbitmq/bin/rabbitmq-server");
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String LOOPBACK = InetAddress.getLoopbackAddress().getHostAddress();
 
-    private final boolean version4;
     private final int port = Ports.reserve();
     private final int distributionPort = Ports.reserve();
     private final int mapperPort = Ports.reserve();
@@ -31,35 +30,20 @@ public final class RabbitNode {
     private @Nullable Process mapper;
     private @Nullable Process node;
 
-    /** The version that the system has installed. */
-    public RabbitNode() {
-        this(false);
-    }
-
-    private RabbitNode(boolean version4) {
-        this.version4 = version4;
-    }
-
-    /** RabbitMQ 4.3 or later, whose quorum queues have a delivery limit by default. */
-    public static RabbitNode version4() {
-        return new RabbitNode(true);
-    }
-
     public int port() {
         return port;
     }
 
     /** Returns when it accepts connections; what was durable is there again. */
     public void start() throws IOException {
-        Path program = version4 ? Requirements.serverProgram("rabbitmq", "rabbitmq-server") : DEBIAN;
-        Requirements.require(Files.isExecutable(program), program + " is not installed");
+        Requirements.require(Files.isExecutable(PROGRAM), PROGRAM + " is not installed");
         if (directory == null) {
             directory = Files.createTempDirectory("rabbit");
             Runtime.getRuntime().addShutdownHook(atExit);
             // The node would leave behind one that it had to start itself.
-            mapper = launch(directory, program, "epmd", "-address", LOOPBACK, "-port", Integer.toString(mapperPort));
+            mapper = launch(directory, "epmd", "-address", LOOPBACK, "-port", Integer.toString(mapperPort));
         }
-        Process started = launch(directory, program, program.toString());
+        Process started = launch(directory, PROGRAM.toString());
         node = started;
         await().atMost(LIMIT).until(() -> {
             assertThat(started.isAlive()).isTrue();
@@ -93,7 +77,7 @@ public final class RabbitNode {
         }
     }
 
-    private Process launch(Path home, Path program, String... command) throws IOException {
+    private Process launch(Path home, String... command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(
@@ -101,8 +85,6 @@ public final class RabbitNode {
                 .redirectInput(new File("/dev/null"));
         builder.environment()
                 .putAll(Map.ofEntries(
-                        // The node needs the Erlang that was installed with it.
-                        Map.entry("PATH", program.getParent() + File.pathSeparator + System.getenv("PATH")),
                         Map.entry("HOME", home.toString()),
                         Map.entry("RABBITMQ_NODENAME", "test@localhost"),
                         Map.entry("RABBITMQ_NODE_IP_ADDRESS", LOOPBACK),

@@ -24,9 +24,6 @@ public interface ContainerConnections {
     /** Whether a running container has lost its broker. False if that isn't known. Doesn't block. */
     boolean isDisconnected(Object container);
 
-    /** Prepares a container of this technology for {@link #stopOf}, unless it runs already. Ignores any other object. */
-    default void prepare(@Nullable Object candidate) {}
-
     /** Returns null if a running container of this technology needs no help to stop. */
     default @Nullable EndpointStop stopOf(Object container, ApplicationContext context) {
         return null;
