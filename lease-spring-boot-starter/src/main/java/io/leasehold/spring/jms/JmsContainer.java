@@ -23,6 +23,7 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
 
     private final AbstractMessageListenerContainer container;
     private final AtomicBoolean received = new AtomicBoolean();
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     private JmsContainer(String name, AbstractMessageListenerContainer container) {
         super(name, container);
@@ -91,9 +92,8 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
     @Override
     protected void holdBack() {
         container.setAutoStartup(false);
-        Object listener = container.getMessageListener();
-        if (listener != null && !isGuarded(listener)) {
-            container.setMessageListener(guarded(listener));
+        guardListeners();
+        if (!warned.getAndSet(true)) {
             if (container instanceof SimpleMessageListenerContainer) {
                 LOG.warn(
                         "Listener {} uses a SimpleMessageListenerContainer, which keeps its consumer open while"
@@ -102,6 +102,14 @@ final class JmsContainer extends ListenerContainer implements ListenerOwner, Set
                         name());
             }
             warnOfReceiveTimeout();
+        }
+    }
+
+    @Override
+    public void guardListeners() {
+        Object listener = container.getMessageListener();
+        if (listener != null && !isGuarded(listener)) {
+            container.setMessageListener(guarded(listener));
         }
     }
 

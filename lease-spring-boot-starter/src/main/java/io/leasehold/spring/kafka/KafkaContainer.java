@@ -124,6 +124,12 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         ContainerProperties properties = container.getContainerProperties();
         properties.setStopImmediate(true);
         KafkaCommits.turnOffAutoCommit(properties);
+        guardListeners();
+    }
+
+    @Override
+    public void guardListeners() {
+        ContainerProperties properties = container.getContainerProperties();
         Object listener = properties.getMessageListener();
         if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {
             properties.setMessageListener(guarded(listener, proxy -> {

@@ -48,18 +48,24 @@ final class PulsarContainer extends ListenerContainer implements ListenerOwner {
     @Override
     protected void holdBack() {
         container.setAutoStartup(false);
-        if (container instanceof PulsarMessageListenerContainer known) {
-            Object listener = known.getContainerProperties().getMessageListener();
-            if (listener instanceof PulsarRecordMessageListener<?> unguarded && !isGuarded(listener)) {
-                known.setupMessageListener(
-                        guarded(unguarded, proxy -> proxy.addAdvice((MethodInterceptor) this::recordError)));
-            }
-        } else if (!warned) {
+        guardListeners();
+        if (!(container instanceof PulsarMessageListenerContainer) && !warned) {
             warned = true;
             LOG.warn(
                     "Listener {}: can't add a lease check before each message to a {}",
                     name(),
                     container.getClass().getName());
+        }
+    }
+
+    @Override
+    public void guardListeners() {
+        if (container instanceof PulsarMessageListenerContainer known
+                && known.getContainerProperties().getMessageListener()
+                        instanceof PulsarRecordMessageListener<?> listener
+                && !isGuarded(listener)) {
+            known.setupMessageListener(
+                    guarded(listener, proxy -> proxy.addAdvice((MethodInterceptor) this::recordError)));
         }
     }
 

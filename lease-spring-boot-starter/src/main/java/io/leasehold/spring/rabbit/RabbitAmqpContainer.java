@@ -61,6 +61,11 @@ final class RabbitAmqpContainer extends ListenerContainer implements ListenerOwn
     @Override
     protected void holdBack() {
         container.setAutoStartup(false);
+        guardListeners();
+    }
+
+    @Override
+    public void guardListeners() {
         Object listener = container.getMessageListener();
         if (listener == null || isGuarded(listener)) {
             return;

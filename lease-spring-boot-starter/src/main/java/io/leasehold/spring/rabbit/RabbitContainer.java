@@ -93,6 +93,11 @@ final class RabbitContainer extends ListenerContainer implements ListenerOwner, 
             container.addAfterReceivePostProcessors(new Gate(this));
             stop.applyDefaults();
         }
+        guardListeners();
+    }
+
+    @Override
+    public void guardListeners() {
         MessageListener listener = container.getMessageListener();
         if (listener != null && !isGuarded(listener)) {
             MessageListener guarded = guardedProxy(listener);

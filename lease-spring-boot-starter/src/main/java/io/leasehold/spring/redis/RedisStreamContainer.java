@@ -4,8 +4,10 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.container.ContainerAdapter;
+import io.leasehold.spring.internal.listener.AdoptableContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.spring.internal.setup.SetupCheck;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.spring.internal.work.LeaderContext;
@@ -18,9 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
 /** A container of Redis streams with the guard in front of its subscriptions. */
@@ -188,6 +192,11 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         container.cancelLateSubscriptions();
     }
 
+    @Override
+    public void guardListeners() {
+        container.passThrough(this);
+    }
+
     /** Waits for all subscriptions, because the next start wouldn't resume one that is still reading. */
     @Override
     protected void stop(Runnable whenStopped) {
@@ -206,10 +215,35 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
         return container.isRunning() ? handled : Math.max(handled, container.activeSubscriptions());
     }
 
-    private static final class Unguarded extends ListenerContainer implements SetupCheck {
+    private static final class Unguarded extends ListenerContainer implements SetupCheck, AdoptableContainer {
+        private static final String LISTENER = "task.listener";
+
+        private final StreamMessageListenerContainer<?, ?> container;
 
         Unguarded(String name, StreamMessageListenerContainer<?, ?> container) {
             super(name, container);
+            this.container = container;
+        }
+
+        private Stream<Object> subscriptions() {
+            return PrivateFields.read(container, "subscriptions") instanceof Collection<?> all
+                    ? Stream.of(all.toArray())
+                    : Stream.empty();
+        }
+
+        @Override
+        public Stream<?> listeners() {
+            return subscriptions().flatMap(each -> Stream.ofNullable(PrivateFields.read(each, LISTENER)));
+        }
+
+        @Override
+        public void guardListeners() {
+            subscriptions().forEach(each -> {
+                if (PrivateFields.read(each, LISTENER) instanceof StreamListener<?, ?> listener
+                        && !isGuarded(listener)) {
+                    new DirectFieldAccessor(each).setPropertyValue(LISTENER, guarded(listener));
+                }
+            });
         }
 
         @Override

@@ -92,6 +92,14 @@ final class SqsContainer<T, O extends ContainerOptions<O, B>, B extends Containe
             }
             configured = true;
         }
+        guardListeners();
+    }
+
+    @Override
+    public void guardListeners() {
+        if (container.isRunning()) {
+            return;
+        }
         AsyncMessageListener<T> listener = container.getMessageListener();
         if (listener != null && !(listener instanceof Guarded)) {
             container.setAsyncMessageListener(new Guarded<>(this, listener));

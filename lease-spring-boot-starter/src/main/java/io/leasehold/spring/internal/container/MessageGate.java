@@ -9,11 +9,14 @@ import io.leasehold.spring.internal.runtime.Waits;
 import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.MessageCounts;
+import io.leasehold.spring.internal.work.RefusedCall;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +46,7 @@ public final class MessageGate {
     private volatile String name;
     private volatile String subject;
     private volatile @Nullable Group group;
+    private volatile @Nullable Consumer<RefusedCall> adoption;
     private volatile MessageCounts counts = new MessageCounts();
 
     public MessageGate(String name) {
@@ -57,6 +61,11 @@ public final class MessageGate {
 
     public void join(Group joined) {
         group = joined;
+    }
+
+    /** @param adoption makes the container join the group of a refused call, if it can */
+    void watch(Consumer<RefusedCall> adoption) {
+        this.adoption = adoption;
     }
 
     /** Replaces the gate's own counts, which no meter reports. */
@@ -86,6 +95,9 @@ public final class MessageGate {
             if (current != null && !current.admission().beginMessage(FAILURE.get() == null, subject)) {
                 refuse(current, containerRunning);
             }
+            if (current == null && adoption != null) {
+                LeaderContext.watchMessage();
+            }
             refusing.set(false);
             begun = true;
         } finally {
@@ -96,14 +108,23 @@ public final class MessageGate {
     }
 
     /**
-     * Refuses a message that has failed, if its term is ending. The exception can't tell whether that was the cause: a successor
+     * Refuses a message that has failed, if its term is ending, or if this standby has refused one of its calls. The exception can't tell whether that was the cause: a successor
      * closes connections, and a shutdown interrupts threads. To be called while the message is still counted.
      *
      * @param admit calls {@link #enter}, and reports a refusal in the container's own way
      */
     public void refuseIfTermEnded(Throwable failure, Runnable admit) {
+        Consumer<RefusedCall> adopt = adoption;
+        if (group == null && adopt != null) {
+            // The listener may have hidden the refusal, or made the call on another thread.
+            Stream.concat(Stream.ofNullable(LeaderContext.current().refusedCall()), Causes.of(failure).stream())
+                    .filter(RefusedCall.class::isInstance)
+                    .findFirst()
+                    .ifPresent(refusal -> adopt.accept((RefusedCall) refusal));
+        }
         Group current = group;
-        if (current != null && current.admission().isEnding()) {
+        if (current != null
+                && (current.admission().isEnding() || !current.admission().isOpen())) {
             FAILURE.set(failure);
             try {
                 admit.run();
@@ -129,7 +150,7 @@ public final class MessageGate {
     }
 
     public void leave() {
-        if (group != null) {
+        if (group != null || adoption != null) {
             LeaderContext.exit();
         }
         messages.end();

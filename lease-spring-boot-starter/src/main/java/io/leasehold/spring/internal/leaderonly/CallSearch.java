@@ -22,13 +22,12 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Follows the calls of a message's handlers through the application's code, up to the {@code @LeaderOnly} methods that would be
- * skipped unnoticed. It doesn't follow a call whose target isn't certain. Used once, by one thread.
+ * Follows the calls of a message's handlers through the application's code, up to the {@code @LeaderOnly} methods that throw
+ * on a standby. It doesn't follow a call whose target isn't certain. Used once, by one thread.
  */
 public final class CallSearch {
     private static final Set<String> LEASE_CHECKS =
             Set.of("isHeld", "isSurrendering", "requireEpoch", "current", "status");
-    private static final Set<String> ACKNOWLEDGEMENTS = Set.of("ack", "acknowledge", "basicAck");
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<LeaderOnlyMethod> skippable;
@@ -36,7 +35,6 @@ public final class CallSearch {
     private final Set<LeaderOnlyMethod> visited = new HashSet<>();
     private final Set<LeaderOnlyMethod> found = new LinkedHashSet<>();
     private boolean checksLease;
-    private boolean acknowledges;
 
     /** Whether the code calls a {@code @LeaderOnly} method that takes a function, and may so run it only on the leader. */
     private boolean passesTask;
@@ -93,11 +91,6 @@ public final class CallSearch {
         return checksLease ? List.of() : List.copyOf(found);
     }
 
-    /** Whether the code acknowledges messages itself. */
-    public boolean acknowledges() {
-        return acknowledges;
-    }
-
     /** The search ends here, because the calls within a {@code @LeaderOnly} method are never skipped. */
     private void reach(LeaderOnlyMethod advised) {
         if (skippable.contains(advised)) {
@@ -105,11 +98,6 @@ public final class CallSearch {
         }
         passesTask |= Stream.of(advised.method().getParameterTypes())
                 .anyMatch(type -> type.isAnnotationPresent(FunctionalInterface.class));
-        acknowledges |= MethodCalls.in(advised.method()).stream().anyMatch(CallSearch::isAcknowledgement);
-    }
-
-    private static boolean isAcknowledgement(Call call) {
-        return ACKNOWLEDGEMENTS.contains(call.method().getName());
     }
 
     private void read(LeaderOnlyMethod caller) {
@@ -121,7 +109,6 @@ public final class CallSearch {
 
     private void follow(Call call, @Nullable Class<?> caller) {
         Method method = call.method();
-        acknowledges |= isAcknowledgement(call);
         if (isLeaseCheck(call)) {
             checksLease = true;
         } else if (isApplication(call.owner())) {

@@ -7,7 +7,6 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -47,7 +46,6 @@ public final class HandlerMethods {
     private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Set<LeaderOnlyMethod> methods = new LinkedHashSet<>();
     private final List<Object> lambdas = new ArrayList<>();
-    private final Set<String> lambdaClasses = new HashSet<>();
 
     public HandlerMethods(Collection<?> handlers) {
         visit(handlers, null);
@@ -60,26 +58,6 @@ public final class HandlerMethods {
     /** The methods that are called directly. */
     public Set<LeaderOnlyMethod> methods() {
         return methods;
-    }
-
-    /** Whether nothing is known of the application's code. */
-    boolean isEmpty() {
-        return methods.isEmpty() && lambdaClasses.isEmpty();
-    }
-
-    /** Whether the frame is that of a handler. A lambda's own frame is hidden by default. */
-    boolean includes(StackWalker.StackFrame frame) {
-        String type = frame.getClassName();
-        return lambdaClasses.contains(type)
-                || methods.stream()
-                        .map(LeaderOnlyMethod::method)
-                        .anyMatch(method -> method.getDeclaringClass().getName().equals(type)
-                                && method.getName().equals(frame.getMethodName()));
-    }
-
-    /** Whether there is a lambda or a method reference that can reach a bean. It doesn't tell which method it calls. */
-    public boolean hasLambdas() {
-        return !lambdas.isEmpty();
     }
 
     /** Adds the functions that the {@code @Bean} methods of the lambdas, or of the named beans, have created. */
@@ -149,7 +127,6 @@ public final class HandlerMethods {
                     .forEach(method -> add(listener, method));
             return;
         }
-        lambdaClasses.add(listener.getClass().getName());
         if (listener.getClass().getDeclaredFields().length > 0) {
             lambdas.add(listener);
         }

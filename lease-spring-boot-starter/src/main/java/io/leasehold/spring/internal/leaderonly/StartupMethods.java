@@ -1,5 +1,7 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.LeadershipLost;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -29,6 +31,13 @@ final class StartupMethods {
         if (method.isAdvised() && !method.isScheduled() && (isRunner(method) || listensOnlyToTheStart(method))) {
             throw refusal(method);
         }
+    }
+
+    /** Whether the method listens only to Leasehold's events. */
+    static boolean listensOnlyToLeadership(LeaderOnlyMethod method) {
+        List<Class<?>> events = eventsOf(method);
+        return !events.isEmpty()
+                && List.of(LeadershipAcquired.class, LeadershipLost.class).containsAll(events);
     }
 
     /** For the annotation on a class or a {@code @Bean} method, if the bean has no other work that it could apply to. */

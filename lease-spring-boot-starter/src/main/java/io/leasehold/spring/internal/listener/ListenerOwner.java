@@ -1,12 +1,7 @@
 package io.leasehold.spring.internal.listener;
 
-import java.util.stream.Stream;
-
 /** A guarded container that can tell which listeners it calls. */
-public interface ListenerOwner extends GuardedContainer {
-    /** The listeners and their visible delegates, or proxies of them. */
-    Stream<?> listeners();
-
+public interface ListenerOwner extends GuardedContainer, AdoptableContainer {
     /** Whether a message counts as running until the future of its listener has completed. */
     default boolean awaitsFutures() {
         return false;
