@@ -4,6 +4,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.listener.DependentContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
+import io.leasehold.spring.internal.work.LeaderContext;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -150,6 +151,10 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         try {
             enter();
         } catch (NotHolderException refused) {
+            if (LeaderContext.current().isWatched()) {
+                // The container is being adopted. The error handler has to commit the poll's earlier records.
+                throw refused;
+            }
             throw new RefusedRecord(refused);
         }
     }

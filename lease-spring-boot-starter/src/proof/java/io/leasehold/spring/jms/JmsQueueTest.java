@@ -16,13 +16,20 @@ import jakarta.jms.Message;
 import jakarta.jms.MessageListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
+import org.springframework.jms.config.JmsListenerEndpointRegistry;
+import org.springframework.jms.config.SimpleJmsListenerEndpoint;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.adapter.MessageListenerAdapter;
 import org.springframework.util.ReflectionUtils;
@@ -36,9 +43,10 @@ class JmsQueueTest extends ListenerContract {
         super(JMS);
     }
 
-    @Test
-    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
-        aCallOnAStandbyReturnsTheMessage();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun(boolean caught) {
+        aCallOnAStandbyReturnsTheMessage(caught);
     }
 
     @Test
@@ -54,7 +62,7 @@ class JmsQueueTest extends ListenerContract {
                                 DefaultMessageListenerContainer container = container(
                                         context.getBean(ConnectionFactory.class),
                                         destination() + "-" + name,
-                                        message -> service.join().refresh());
+                                        message -> service.join().store("order"));
                                 container.setSessionTransacted(false);
                                 container.setAutoStartup(name.equals("own"));
                                 return container;
@@ -73,6 +81,35 @@ class JmsQueueTest extends ListenerContract {
         await().untilAsserted(
                         () -> assertThat(standby.listeners().running()).containsExactlyInAnyOrder("orders", "own"));
         assertThat(standby.listeners().stopped()).isEmpty();
+    }
+
+    @Test
+    void aContainerThatIsRegisteredAfterTheStartLosesNoMessage() {
+        List<String> orders = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
+        List<String> stored = new CopyOnWriteArrayList<>();
+        SimpleJmsListenerEndpoint endpoint = new SimpleJmsListenerEndpoint();
+        endpoint.setId("late");
+        endpoint.setDestination(destination() + "-tenant-104233");
+        orders.forEach(order -> JMS.publish(destination() + "-tenant-104233", order));
+        try (LeaderLease other = holdElsewhere()) {
+            ListeningReplica standby =
+                    startWith(context -> context.registerBean(LeaderOnlyService.class), "lease.listeners=orders");
+            ApplicationContext context = standby.context();
+            LeaderOnlyService service = context.getBean(LeaderOnlyService.class);
+            endpoint.setMessageListener(
+                    new MessageListenerAdapter((Handler) order -> service.call(() -> stored.add(order))));
+
+            context.getBean(JmsListenerEndpointRegistry.class)
+                    .registerListenerContainer(
+                            endpoint, context.getBean(DefaultJmsListenerContainerFactory.class), true);
+
+            await().until(() -> standby.listeners().stopped().contains("late"));
+        }
+        await().untilAsserted(() -> assertThat(stored).containsExactlyInAnyOrderElementsOf(orders));
+    }
+
+    public interface Handler {
+        void handleMessage(String text);
     }
 
     @Test

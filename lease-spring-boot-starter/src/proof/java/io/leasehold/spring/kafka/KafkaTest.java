@@ -72,11 +72,6 @@ class KafkaTest extends ListenerContract {
     }
 
     @Test
-    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
-        aCallOnAStandbyReturnsTheMessage();
-    }
-
-    @Test
     void aRefusedRecordIsNeitherSkippedNorSentElsewhere() {
         List<Object> recovered = new CopyOnWriteArrayList<>();
         CommonErrorHandler givesUpAtOnce =

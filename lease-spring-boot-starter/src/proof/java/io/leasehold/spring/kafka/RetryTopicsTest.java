@@ -1,5 +1,6 @@
 package io.leasehold.spring.kafka;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -201,7 +202,7 @@ class RetryTopicsTest {
     }
 
     static class Service {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void store(Records records, String text) {
             records.stored().add(text);
         }

@@ -1,5 +1,7 @@
 package io.leasehold.spring.parity;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Step;
 import java.io.IOException;
@@ -19,25 +21,25 @@ record Shop(JdbcTemplate jdbc, Services services, ApplicationEventPublisher even
     }
 
     static class Services {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         public void required(Step step) throws Exception {
             step.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional(propagation = Propagation.NESTED)
         public void nested(Step step) throws Exception {
             step.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public void requiresNew(Step step) throws Exception {
             step.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void onlyLeader(Step step) throws Exception {
             step.run();
         }

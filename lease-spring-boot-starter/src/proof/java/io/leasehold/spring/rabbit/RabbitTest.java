@@ -61,9 +61,10 @@ class RabbitTest extends ListenerContract {
         super(RABBIT);
     }
 
-    @Test
-    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
-        aCallOnAStandbyReturnsTheMessage("spring.rabbitmq.listener.simple.default-requeue-rejected=false");
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun(boolean caught) {
+        aCallOnAStandbyReturnsTheMessage(caught, "spring.rabbitmq.listener.simple.default-requeue-rejected=false");
     }
 
     /** The queue is no bean, and a stop of its container would delete it. */
@@ -124,7 +125,7 @@ class RabbitTest extends ListenerContract {
                                 exchange = @Exchange(name = "news", type = "fanout")))
         void receive(String item) {
             deliveries.incrementAndGet();
-            service.call(() -> {});
+            service.refresh();
         }
     }
 

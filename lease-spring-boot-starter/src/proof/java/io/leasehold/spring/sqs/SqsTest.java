@@ -10,6 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @NullMarked
 class SqsTest extends ListenerContract {
@@ -19,9 +21,10 @@ class SqsTest extends ListenerContract {
         super(SQS);
     }
 
-    @Test
-    void aStandbyDoesNotAcknowledgeACallThatItCannotRun() {
-        aCallOnAStandbyReturnsTheMessage();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStandbyDoesNotAcknowledgeACallThatItCannotRun(boolean caught) {
+        aCallOnAStandbyReturnsTheMessage(caught);
     }
 
     @Test

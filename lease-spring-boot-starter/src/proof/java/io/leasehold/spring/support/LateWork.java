@@ -1,5 +1,6 @@
 package io.leasehold.spring.support;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.LeaderLease;
@@ -32,10 +33,10 @@ public enum LateWork {
     }
 
     static class Service {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void book() {}
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(Runnable job) {
             job.run();
         }

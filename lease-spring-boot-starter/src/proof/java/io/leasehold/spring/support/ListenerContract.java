@@ -8,6 +8,7 @@ import io.leasehold.Briefly;
 import io.leasehold.LeaderLease;
 import io.leasehold.Lease;
 import io.leasehold.LeaseStatus.Phase;
+import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderLifecycle;
@@ -655,14 +656,22 @@ public abstract class ListenerContract {
     }
 
     /** The listener runs on every instance, and hides its call from the check at startup. */
-    protected final void aCallOnAStandbyReturnsTheMessage(String... properties) {
+    protected final void aCallOnAStandbyReturnsTheMessage(boolean caught, String... properties) {
         clockJumps = true;
         List<String> orders = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
         List<String> stored = new CopyOnWriteArrayList<>();
         CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
         try (LeaderLease other = holdElsewhere()) {
             ListeningReplica standby = start(
-                    (lease, text) -> service.join().call(() -> stored.add(text)),
+                    (lease, text) -> {
+                        try {
+                            service.join().call(() -> stored.add(text));
+                        } catch (NotHolderException refused) {
+                            if (!caught) {
+                                throw refused;
+                            }
+                        }
+                    },
                     context -> context.registerBean(LeaderOnlyService.class),
                     Stream.concat(Stream.of("lease.listeners="), Stream.of(properties))
                             .toArray(String[]::new));
@@ -670,7 +679,7 @@ public abstract class ListenerContract {
             orders.forEach(this::publish);
 
             await().until(() -> !standby.container().isRunning());
-            assertThat(standby.received().done()).isEmpty();
+            assertThat(stored).isEmpty();
         }
         await().untilAsserted(() -> assertThat(stored).containsExactlyInAnyOrderElementsOf(orders));
     }

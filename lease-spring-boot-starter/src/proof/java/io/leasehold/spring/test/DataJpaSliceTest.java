@@ -1,5 +1,6 @@
 package io.leasehold.spring.test;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -89,7 +90,7 @@ class DataJpaSliceTest {
             this.entities = entities;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         public void store(int id, Runnable beforeCommit) {
             Purchase purchase = new Purchase();

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.clearInvocations;
@@ -82,7 +83,7 @@ class CalledJobTest {
             }
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void onLeader(Runnable work) {
             work.run();
         }

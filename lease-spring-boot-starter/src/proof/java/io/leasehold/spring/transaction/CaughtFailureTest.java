@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static io.leasehold.spring.transaction.FailedEventsOnServersTest.loseDeadlock;
 import static io.leasehold.spring.transaction.OrderApplication.lead;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
@@ -61,7 +62,7 @@ class CaughtFailureTest {
 
     static class Service {
         /** Stands for a job without a transaction, and for a listener. */
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void asLeader(Runnable work) {
             work.run();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
@@ -60,7 +61,7 @@ class AheadOfTimeApplication {
             this.state = state;
         }
 
-        @LeaderOnly("orders")
+        @LeaderOnly(value = "orders", onStandby = SKIP)
         public void run() {
             state.commit("calls", String.valueOf(calls.incrementAndGet()));
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.awaitility.Awaitility.await;
@@ -220,7 +221,7 @@ class ExistingTestsTest {
             this.state = state;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         void count() {
             state.commit("count", "1");

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -236,7 +237,7 @@ class PartitionedLeaseTest {
     }
 
     static class Poller {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void poll() {}
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static io.leasehold.spring.autoconfigure.Service.NFS;
 import static io.leasehold.spring.autoconfigure.Service.ON_KUBERNETES;
 import static io.leasehold.spring.autoconfigure.Service.assertRefused;
@@ -46,7 +47,7 @@ class StatePlaceTest {
             this.state = state;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         void run() {
             state.commit("last", "18");
@@ -54,7 +55,7 @@ class StatePlaceTest {
     }
 
     static class Handler {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         void handle() {}
     }

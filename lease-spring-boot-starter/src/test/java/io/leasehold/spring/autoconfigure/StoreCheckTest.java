@@ -1,5 +1,6 @@
 package io.leasehold.spring.autoconfigure;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,7 +128,7 @@ class StoreCheckTest {
     }
 
     static class Report {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void send() {}
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.endpoint;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -345,7 +346,7 @@ class LeaseEndpointTest {
     }
 
     static class Job {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void run(Runnable work) {
             work.run();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -310,7 +311,7 @@ class IntegrationSourcesTest {
     }
 
     static class OrderService {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void store(String order) {}
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.manual;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -205,7 +206,7 @@ final class ExampleInstance {
     }
 
     static class OtherWork {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void run(Runnable work) {
             work.run();
         }

@@ -1,5 +1,7 @@
 package io.leasehold.spring.manual;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+
 import io.leasehold.spring.LeaderOnly;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -15,7 +17,7 @@ class OrderImporter {
         this.jdbc = jdbc;
     }
 
-    @LeaderOnly
+    @LeaderOnly(onStandby = SKIP)
     @Transactional
     public void load(String region) {
         jdbc.sql("insert into imports (region) values (?)").param(region).update();

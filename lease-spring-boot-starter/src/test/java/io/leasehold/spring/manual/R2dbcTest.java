@@ -1,5 +1,6 @@
 package io.leasehold.spring.manual;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -170,7 +171,7 @@ class R2dbcTest {
             this.state = state;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void store(Long... numbers) {
             try {
                 orders.insert(List.of(numbers)).block();

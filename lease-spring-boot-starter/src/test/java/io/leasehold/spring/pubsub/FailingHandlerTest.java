@@ -1,5 +1,6 @@
 package io.leasehold.spring.pubsub;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,7 +57,7 @@ class FailingHandlerTest {
     private Replica leader;
 
     static class Job {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void run(Runnable work) {
             work.run();
         }

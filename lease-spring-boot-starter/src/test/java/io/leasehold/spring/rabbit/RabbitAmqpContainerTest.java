@@ -148,7 +148,7 @@ class RabbitAmqpContainerTest {
     void aCallOnAStandbyReturnsTheMessage() {
         holdElsewhere();
         CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
-        RabbitAmqpListenerContainer container = container(() -> service.join().refresh());
+        RabbitAmqpListenerContainer container = container(() -> service.join().store("order"));
         container.setDefaultRequeue(false);
         try (Replica replica = Replica.start(store, context -> {
             TestPropertyValues.of("lease.listeners=").applyTo(context);

@@ -1,5 +1,7 @@
 package io.leasehold.spring.simulation;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeaderStream.Reading;
@@ -266,7 +268,7 @@ final class Application {
 
     static class Listener extends WorkBean {
         /** A broker can deliver a message twice. */
-        @LeaderOnly(Work.MAIN)
+        @LeaderOnly(value = Work.MAIN, onStandby = SKIP)
         @Advised
         public void receive(int message) throws Exception {
             Instance instance = worker.instance();

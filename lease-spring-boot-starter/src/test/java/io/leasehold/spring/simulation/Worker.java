@@ -1,5 +1,7 @@
 package io.leasehold.spring.simulation;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.spring.LeaderOnly;
@@ -48,12 +50,12 @@ class Worker {
             work.run();
         }
 
-        @LeaderOnly(Work.MAIN)
+        @LeaderOnly(value = Work.MAIN, onStandby = SKIP)
         public void onLeader(Runnable work) {
             work.run();
         }
 
-        @LeaderOnly(Work.MAIN)
+        @LeaderOnly(value = Work.MAIN, onStandby = SKIP)
         @Async
         public void later(Runnable work) {
             work.run();

@@ -1,5 +1,8 @@
 package io.leasehold.spring.support;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
+
 import io.leasehold.spring.LeaderOnly;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -7,12 +10,12 @@ import org.jspecify.annotations.NullMarked;
 /** A bean whose methods no container calls. */
 @NullMarked
 public class LeaderOnlyService {
-    @LeaderOnly
+    @LeaderOnly(onStandby = THROW)
     public void call(Runnable work) {
         work.run();
     }
 
-    @LeaderOnly
+    @LeaderOnly(onStandby = THROW)
     public void store(String order) {}
 
     @LeaderOnly
@@ -20,6 +23,11 @@ public class LeaderOnlyService {
         return Optional.of(order);
     }
 
-    @LeaderOnly
+    @LeaderOnly(onStandby = SKIP)
     public void refresh() {}
+
+    @LeaderOnly(onStandby = SKIP)
+    public void tick(Runnable work) {
+        work.run();
+    }
 }

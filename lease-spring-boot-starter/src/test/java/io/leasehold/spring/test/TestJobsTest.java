@@ -1,5 +1,6 @@
 package io.leasehold.spring.test;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -212,7 +213,7 @@ class TestJobsTest {
             send();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void preview() {}
     }
 

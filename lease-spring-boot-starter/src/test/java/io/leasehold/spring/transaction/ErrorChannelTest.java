@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static io.leasehold.spring.transaction.OrderApplication.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -57,7 +58,7 @@ class ErrorChannelTest {
     }
 
     static class Service {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public void store(Executable work) throws Throwable {
             work.execute();

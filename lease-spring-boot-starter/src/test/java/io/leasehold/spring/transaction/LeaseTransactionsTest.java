@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -411,13 +412,13 @@ class LeaseTransactionsTest {
             this.service = service;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         public void poll(Runnable work) {
             work.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void delegate(Runnable work) {
             service.handle(work);
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -30,7 +31,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** A leader that stores orders under a primary key. */
 record OrderApplication(ApplicationContext context) {
     static class Job {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Transactional
         public void run(Runnable work) {
             work.run();

@@ -1,11 +1,13 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.ListenerContainer;
+import io.leasehold.spring.internal.job.JobMethod;
 import io.leasehold.spring.internal.leaderonly.MessageSources.AnnotatedBean;
 import io.leasehold.spring.internal.listener.ListenerCall;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -30,6 +32,11 @@ public final class AnnotatedListeners {
     public UnaryOperator<String> name(List<ListenerContainer> containers) {
         sources.unnamed().find(containers, this::beanNameOf);
         return sources.unnamed()::nameOf;
+    }
+
+    /** The name of a bean's method, as in a pause. */
+    String nameOf(Object bean, Method method) {
+        return JobMethod.nameOf(beanNameOf(new ListenerCall(bean, method, false)), method);
     }
 
     /** Only a singleton can be told from the other beans of its class. */

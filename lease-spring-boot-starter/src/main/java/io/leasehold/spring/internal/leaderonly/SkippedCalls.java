@@ -1,49 +1,63 @@
 package io.leasehold.spring.internal.leaderonly;
 
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderOnly.OnStandby;
+import io.leasehold.spring.internal.job.ScheduledRun;
 import io.leasehold.spring.internal.work.LeaseWork;
-import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.aopalliance.intercept.MethodInvocation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts the skipped calls of {@link LeaderOnly} methods, and warns once for each method and cause. Thread-safe. */
+/** Applies {@link LeaderOnly#onStandby()} to the calls that can't run, and counts the skipped ones. Thread-safe. */
 final class SkippedCalls {
-    static final String SAFE_CLIENTS = "Use a LeaderStream, or a ListenerContainer with enter() and leave(), as in"
-            + " lease-spring-boot-starter/docs/pollers.md";
-
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
 
-    private final Set<LeaderOnlyMethod> warnedOfStandby = ConcurrentHashMap.newKeySet();
-    private final Set<LeaderOnlyMethod> warnedOfContainer = ConcurrentHashMap.newKeySet();
+    private final LeaderOnlyRegistry registry;
+    private final Set<LeaderOnlyMethod> checked = ConcurrentHashMap.newKeySet();
 
-    void onStandby(LeaderOnlyMethod method, LeaseWork lease, boolean scheduled) {
+    SkippedCalls(LeaderOnlyRegistry registry) {
+        this.registry = registry;
+    }
+
+    /** The scheduler's calls are always skipped. */
+    boolean mustThrow(MethodInvocation call, LeaderOnlyMethod method) {
+        return registry.throwsOnStandby(method) && ScheduledRun.of(call) == null;
+    }
+
+    void onStandby(MethodInvocation call, LeaderOnlyMethod method, LeaseWork lease) {
         lease.counts().countSkippedCall();
-        method.requireSkippable();
-        if (scheduled) {
+        if (ScheduledRun.of(call) != null || checked.contains(method)) {
             return;
         }
-        List<String> containers = lease.admission().unguardedContainers();
-        if (!containers.isEmpty() && warnedOfContainer.add(method)) {
+        // A call can come before the check at startup.
+        method.requireSkippable();
+        if (checked.add(method) && method.isScheduled() && method.declares(OnStandby.DEFAULT)) {
             LOG.warn(
-                    "The @LeaderOnly method {} was skipped while the listeners {} were still running, because the term of"
-                            + " '{}' has ended or is about to expire. If one of them made the call, its message may be lost."
-                            + " {}. This is logged once for each method",
-                    method,
-                    containers,
-                    lease.name(),
-                    SAFE_CLIENTS);
-        } else if (containers.isEmpty() && warnedOfStandby.add(method)) {
-            LOG.warn(
-                    "The @LeaderOnly method {} was skipped, because this instance isn't the active leader of '{}'. That"
-                            + " is expected if every instance makes the call, as with a task that each one schedules at run"
-                            + " time. If only this instance makes the call, it doesn't reach the leader. In that case,"
-                            + " call the method from a @LeaderOnly job or listener, a"
-                            + " task wrapped with ListenerContainer.partOfWork, or a listener of LeadershipAcquired. This"
-                            + " is logged once for each method",
+                    "A call of the job {} was skipped, because this instance isn't the active leader of '{}'. If the"
+                            + " caller has to know that, set onStandby = THROW, and otherwise SKIP. This is logged once"
+                            + " for each job",
                     method,
                     lease.name());
         }
+    }
+
+    /** Returns whether code has called a paused job. A run that goes on during its own pause keeps all its calls. */
+    boolean yieldsToPause(MethodInvocation call, LeaderOnlyMethod method, LeaseWork lease) {
+        if (lease.admission().pauses().all().isEmpty() || ScheduledRun.of(call) != null || !method.isScheduled()) {
+            return false;
+        }
+        String job = registry.listeners().nameOf(Objects.requireNonNull(call.getThis()), method.method());
+        if (!lease.admission().pauses().includes(job) || lease.jobs().isInPausedRun()) {
+            return false;
+        }
+        if (registry.throwsOnStandby(method)) {
+            throw new IllegalStateException("The job " + job + " of the lease '" + lease.name()
+                    + "' is paused. Resume it, or request a run from the lease's endpoint");
+        }
+        lease.counts().countSkippedCall();
+        return true;
     }
 }

@@ -66,7 +66,7 @@ public final class Admission {
 
     /**
      * @param handlesMessages whether a container of the lease is handling a message
-     * @param unguarded see {@link #unguardedContainers()}
+     * @param unguarded the containers that haven't stopped yet, and whose messages aren't counted; doesn't block
      */
     public Admission(
             String leaseName,
@@ -182,12 +182,7 @@ public final class Admission {
         return latest != null
                 && (!caller.isAtWork() || caller.worksFor(leaseName))
                 && StopTimeouts.hasTime(latest.term())
-                && !unguardedContainers().isEmpty();
-    }
-
-    /** The names of the containers that haven't stopped yet, and whose messages aren't counted. Doesn't block. */
-    public List<String> unguardedContainers() {
-        return unguarded.get();
+                && !unguarded.get().isEmpty();
     }
 
     public void endCall() {

@@ -61,6 +61,9 @@ public final class LeaseJobs {
         void warnOfLongWait();
 
         Details details();
+
+        /** Whether the job is paused, and this thread is part of one of its runs. */
+        boolean isInPausedRun();
     }
 
     /**
@@ -138,6 +141,11 @@ public final class LeaseJobs {
             }
         });
         return controls;
+    }
+
+    /** Whether this thread's run was requested by an operator during its pause, or had begun before it. */
+    public boolean isInPausedRun() {
+        return controls().values().stream().anyMatch(Control::isInPausedRun);
     }
 
     public Details detailsOf(String name) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -262,7 +263,7 @@ class FailingWorkTest {
     }
 
     static class Job {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(Runnable work) {
             work.run();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -405,12 +406,12 @@ class HangingWorkTest {
     }
 
     static class Jobs {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(Runnable body) {
             body.run();
         }
 
-        @LeaderOnly(stuckAfter = "${import.limit:2h}")
+        @LeaderOnly(stuckAfter = "${import.limit:2h}", onStandby = SKIP)
         public void runLong(Runnable body) {
             body.run();
         }
@@ -430,7 +431,7 @@ class HangingWorkTest {
     }
 
     static class WithoutUnit {
-        @LeaderOnly(stuckAfter = "90")
+        @LeaderOnly(stuckAfter = "90", onStandby = SKIP)
         public void run() {}
     }
 

@@ -1,19 +1,20 @@
 package io.leasehold.spring.internal.container;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 
+import io.leasehold.NotHolderException;
 import io.leasehold.internal.Workers;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
-import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.support.FakeContainer;
-import io.leasehold.spring.support.FakeStream;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.Poller;
 import io.leasehold.spring.support.SteppedLeader;
@@ -30,112 +31,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.scheduling.annotation.EnableScheduling;
-import org.springframework.scheduling.annotation.Scheduled;
 
 /** A lifecycle bean in {@code lease.listeners} has no guard. The test thread plays its callback. */
 @NullMarked
 @Tag("slow")
 @ExtendWith(OutputCaptureExtension.class)
 class OwnClientTest {
-    private static final String WHILE_RUNNING = "was skipped while the listeners [orders] were still running";
-    private static final String MAY_BE_EXPECTED = "is expected if every instance makes the call";
 
     private final List<String> stored = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Runnable> endOfStop = new CompletableFuture<>();
     private final FakeContainer client = new FakeContainer("orders").onStop(endOfStop::complete);
 
     static class Service {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void call(Runnable work) {
             work.run();
         }
 
-        @LeaderOnly
-        public void refresh() {}
-    }
-
-    @EnableScheduling
-    static class Job {
-        @LeaderOnly
-        @Scheduled(cron = "0 0 0 1 1 *")
-        public void run() {}
-    }
-
-    static class ClientOfService extends Poller {
-        private final Service service;
-
-        ClientOfService(Service service) {
-            this.service = service;
-        }
-
-        public void onMessage(Runnable order) {
-            service.call(order);
-        }
-    }
-
-    static class ClientWithReference extends Poller {
-        final List<Consumer<Runnable>> callbacks = new CopyOnWriteArrayList<>();
-        private final Service service;
-
-        ClientWithReference(Service service) {
-            this.service = service;
-        }
-
-        @Override
-        public void start() {
-            callbacks.add(service::call);
-        }
-    }
-
-    /** Its timer and its stop acknowledge nothing. */
-    static class Timer extends Poller {
-        private final Service service;
-
-        Timer(Service service) {
-            this.service = service;
-        }
-
-        public void onTick() {
-            service.refresh();
-        }
-
-        @Override
-        public void stop() {
-            flush();
-            super.stop();
-        }
-
-        private void flush() {
-            service.call(() -> {});
-        }
-    }
-
-    static class ClientOfJob extends Poller {
-        private final Job job;
-
-        ClientOfJob(Job job) {
-            this.job = job;
-        }
-
-        public void onMessage() {
-            job.run();
-        }
-    }
-
-    static class StreamOfService implements LeaderStream {
-        StreamOfService(Service unused) {}
-
-        @Override
-        public void read(Reading reading) throws Exception {
-            new FakeStream().read(reading);
-        }
+        @LeaderOnly(onStandby = THROW)
+        public void receive() {}
     }
 
     private static SteppedLeader lead(Consumer<GenericApplicationContext> beans) {
@@ -152,7 +71,7 @@ class OwnClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void aCallIsAdmittedUntilTheClientHasStopped(Stop stop, CapturedOutput log) {
+    void aCallIsAdmittedUntilTheClientHasStopped(Stop stop) {
         try (SteppedLeader leader = leadClient()) {
             Service service = leader.bean(Service.class);
             leader.begin(stop);
@@ -163,12 +82,11 @@ class OwnClientTest {
             endOfStop.join().run();
             leader.awaitStopped();
             assertThat(stored).containsExactly("last");
-            assertThat(log).doesNotContain("was skipped");
         }
     }
 
     @Test
-    void theReleaseWaitsForAnAdmittedCallButAdmitsNoFurtherOnes(CapturedOutput log) {
+    void theReleaseWaitsForAnAdmittedCallButAdmitsNoFurtherOnes() {
         try (SteppedLeader leader = leadClient();
                 Hold hold = new Hold(1)) {
             Service service = leader.bean(Service.class);
@@ -184,7 +102,6 @@ class OwnClientTest {
             call.join();
             leader.awaitStopped();
             assertThat(stored).isEmpty();
-            assertThat(log).contains(MAY_BE_EXPECTED).doesNotContain(WHILE_RUNNING);
         }
     }
 
@@ -244,23 +161,22 @@ class OwnClientTest {
     }
 
     @Test
-    void inAnOutageACallIsSkippedWithAWarningThatNamesTheClient(CapturedOutput log) {
+    void inAnOutageACallDoesWhatItsMethodDeclares() {
         try (SteppedLeader leader = leadClient()) {
             leader.loseStore();
             assertThat(leader.bean(LeaderLifecycle.class).lease().isHeld()).isTrue();
 
             store(leader.bean(Service.class), "first");
-            store(leader.bean(Service.class), "second");
+            assertThatThrownBy(leader.bean(Service.class)::receive).isInstanceOf(NotHolderException.class);
 
             endOfStop.join().run();
             assertThat(stored).isEmpty();
-            assertThat(log).containsOnlyOnce(WHILE_RUNNING).doesNotContain(MAY_BE_EXPECTED);
         }
     }
 
     /** An exception would cancel the task of a {@code ScheduledExecutorService}, or abort a {@code stop()} that flushes. */
     @Test
-    void afterAFreezeACallIsSkippedAndDoesNotThrow(CapturedOutput log) {
+    void afterAFreezeACallIsSkippedAndDoesNotThrow() {
         try (SteppedLeader leader = leadClient()) {
             leader.clock().advance(Duration.ofHours(2));
 
@@ -268,12 +184,11 @@ class OwnClientTest {
 
             endOfStop.join().run();
             assertThat(stored).isEmpty();
-            assertThat(log).contains(WHILE_RUNNING);
         }
     }
 
     @Test
-    void aContainerWithAGuardAdmitsNoUnknownCalls(CapturedOutput log) {
+    void aContainerWithAGuardAdmitsNoUnknownCalls() {
         ListenerContainer container = new ListenerContainer("orders", client);
         try (SteppedLeader leader =
                 lead(context -> context.registerBean(ListenerSource.class, () -> () -> Stream.of(container)))) {
@@ -285,39 +200,7 @@ class OwnClientTest {
 
             endOfStop.join().run();
             assertThat(stored).isEmpty();
-            assertThat(log).contains(MAY_BE_EXPECTED).doesNotContain(WHILE_RUNNING);
         }
-    }
-
-    @ParameterizedTest
-    @ValueSource(classes = {ClientOfService.class, ClientWithReference.class})
-    void aClientThatPassesItsMessagesToASkippableMethodIsRefused(Class<?> type) {
-        assertThatThrownBy(() -> lead(context -> context.registerBean("orders", type)))
-                .hasStackTraceContaining("The client 'orders' follows the lease without enter()")
-                .hasStackTraceContaining("OwnClientTest.Service.call")
-                .hasStackTraceContaining("enter() and leave()");
-    }
-
-    @Test
-    void otherClientsAndTheSafeFormsStart(CapturedOutput log) {
-        lead(context -> context.registerBean("orders", Timer.class)).close();
-        lead(context -> context.registerBean("orders", Poller.class)).close();
-        lead(context -> {
-                    context.registerBean(Job.class);
-                    context.registerBean("orders", ClientOfJob.class);
-                })
-                .close();
-        lead(context -> context.registerBean("orders", StreamOfService.class)).close();
-        lead(context -> {
-                    context.registerBean("orders", ClientOfService.class);
-                    context.registerBean(ListenerSource.class, () -> {
-                        ListenerContainer container = new ListenerContainer("orders", context.getBean(Poller.class));
-                        return () -> Stream.of(container);
-                    });
-                })
-                .close();
-
-        assertThat(log).contains("starting the listener containers [orders]");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -81,7 +82,7 @@ class PlannedStopTest {
     static class Scheduling {}
 
     static class Service {
-        @LeaderOnly("orders")
+        @LeaderOnly(value = "orders", onStandby = SKIP)
         public void call(Runnable work) {
             work.run();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.container;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -169,13 +170,13 @@ class RefreshedListenersTest {
 
     @RefreshScope
     static class ScopedMethod {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {}
     }
 
     @Lazy
     static class LazyMethod {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {}
     }
 

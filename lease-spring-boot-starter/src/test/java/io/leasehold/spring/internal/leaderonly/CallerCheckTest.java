@@ -18,7 +18,6 @@ import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.util.List;
-import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Tag;
@@ -59,14 +58,13 @@ import org.springframework.pulsar.listener.adapter.HandlerAdapter;
 import org.springframework.pulsar.listener.adapter.PulsarRecordMessageToSpringMessageListenerAdapter;
 import software.amazon.awssdk.services.sqs.SqsAsyncClient;
 
-/** A listener on every instance mustn't pass a shared message to a method that a standby would skip. */
+/** A listener on every instance mustn't pass a shared message to a method that throws on a standby. */
 @NullMarked
 @Tag("slow")
 class CallerCheckTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(StarterAutoConfigurations.all())
             .withPropertyValues(Replica.properties())
-            .withPropertyValues("HOSTNAME=shop-7d4b")
             .withBean(LeaseStore.class, MemoryStores::lease)
             .withBean(LeaderOnlyService.class)
             .withBean(Shop.class)
@@ -108,21 +106,20 @@ class CallerCheckTest {
     }
 
     @Test
-    void aRedisStreamIsRefusedIfAGroupReadsIt() {
+    void aRedisStreamIsRefusedUnlessItsCallIsSkipped() {
         assertThat(problemsWith(RedisStreams.class))
                 .map(problem -> problem.replaceAll("(?s).*Add '(\\w+)' to lease.listeners.*", "$1"))
                 .containsExactlyInAnyOrder("plain", "guarded");
     }
 
     @Test
-    void aListenerThatGetsItsOwnCopyIsAccepted() {
+    void aListenerWhoseCallIsSkippedIsAccepted() {
         assertThat(problemsWith(OwnCopies.class)).isEmpty();
     }
 
     @Test
     void aListenerThatLosesNoCallIsAccepted() {
-        assertThat(problemsWith(Healthy.class, CallsItself.class, KeepsAFlag.class))
-                .isEmpty();
+        assertThat(problemsWith(Healthy.class, KeepsAFlag.class)).isEmpty();
     }
 
     @EnableRabbit
@@ -190,7 +187,7 @@ class CallerCheckTest {
             service.store(order);
         }
 
-        @JmsListener(destination = "orders")
+        @JmsListener(destination = "orders-tenant-104233")
         void jms(String order) {
             service.store(order);
         }
@@ -262,8 +259,6 @@ class CallerCheckTest {
             listener.setHandlerMethod(new HandlerAdapter(new InvocableHandlerMethod(shop, method)));
             PulsarContainerProperties properties = mock();
             when(properties.getMessageListener()).thenReturn(listener);
-            when(properties.getSubscriptionName()).thenReturn("shop");
-            when(properties.getPulsarConsumerProperties()).thenReturn(new Properties());
             AbstractPulsarMessageListenerContainer<?> container = mock();
             when(container.getContainerProperties()).thenReturn(properties);
             when(container.isAutoStartup()).thenReturn(true);
@@ -292,7 +287,7 @@ class CallerCheckTest {
         @Bean
         StreamMessageListenerContainer<?, ?> withoutGroup(LeaderOnlyService service) {
             var container = started();
-            container.receive(NEW, entry -> service.store(entry.toString()));
+            container.receive(NEW, entry -> service.refresh());
             return container;
         }
 
@@ -322,18 +317,17 @@ class CallerCheckTest {
         SimpleMessageListenerContainer withItsOwnQueue() {
             var container = new SimpleMessageListenerContainer(mock(ConnectionFactory.class));
             container.setQueues(QueueBuilder.nonDurable("cache").exclusive().build());
-            container.setMessageListener(message -> service.store("item"));
+            container.setMessageListener(message -> service.refresh());
             return container;
         }
 
         @RabbitListener(queues = "news")
         @RabbitListener(queues = "news.node-2")
-        @RabbitListener(queues = "news.${HOSTNAME}")
         @KafkaListener(topics = "news", groupId = "shop-#{T(java.util.UUID).randomUUID()}")
         @KafkaListener(groupId = "shop", topicPartitions = @TopicPartition(topic = "news", partitions = "0"))
         @JmsListener(destination = "news", containerFactory = "topics")
         void receive(String item) {
-            service.store(item);
+            service.refresh();
         }
     }
 
@@ -384,16 +378,5 @@ class CallerCheckTest {
                 service.store(order);
             }
         }
-    }
-
-    /** The call bypasses the proxy. */
-    static class CallsItself {
-        @RabbitListener(queues = "orders")
-        void receive(String order) {
-            store(order);
-        }
-
-        @LeaderOnly
-        public void store(String order) {}
     }
 }

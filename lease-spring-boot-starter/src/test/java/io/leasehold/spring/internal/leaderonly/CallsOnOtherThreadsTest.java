@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -60,12 +61,12 @@ class CallsOnOtherThreadsTest {
     private Executor executor = queue::add;
 
     static class Service {
-        @LeaderOnly("orders")
+        @LeaderOnly(value = "orders", onStandby = SKIP)
         public void call(Runnable work) {
             work.run();
         }
 
-        @LeaderOnly("orders")
+        @LeaderOnly(value = "orders", onStandby = SKIP)
         @Async
         public void callLater(Runnable work) {
             work.run();
@@ -376,7 +377,7 @@ class CallsOnOtherThreadsTest {
 
     /** This application has no transactions. */
     @Test
-    void workOnAPartitionCannotSkipTheCallOfAnotherLease(CapturedOutput log) {
+    void workOnAPartitionCannotSkipTheCallOfAnotherLease() {
         CompletableFuture<Boolean> resting = new CompletableFuture<>();
         CompletableFuture<Service> service = new CompletableFuture<>();
         Runnable call = () -> service.join().call(calls::incrementAndGet);
@@ -410,7 +411,6 @@ class CallsOnOtherThreadsTest {
                                 .hasStackTraceContaining(NotHolderException.class.getName());
                     }
                     partitions.forEach("work", partition -> onOtherThread(call));
-                    assertThat(log).contains("Service.call was skipped", "partOfWork");
                     assertThatThrownBy(() -> reading.handle("1", call)).isInstanceOf(NotHolderException.class);
                     assertThat(reading.position()).isEmpty();
                     assertThat(calls).hasValue(0);

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -133,7 +134,7 @@ class FirstCallsTest {
     }
 
     @Test
-    void aCallBeforeTheElectionIsSkippedWithOneWarning(CapturedOutput output) {
+    void aCallBeforeTheElectionIsSkipped() {
         LeaderOnlyTest.Work work;
         try (Replica replica = Replica.start(MemoryStores.lease(), context -> {
             context.registerBean(LeaderOnlyTest.Work.class);
@@ -144,11 +145,6 @@ class FirstCallsTest {
             await().until(() -> work.find().isPresent());
         }
         assertThat(work.find()).isEmpty();
-
-        assertThat(output)
-                .containsOnlyOnce("Work.run was skipped")
-                .containsOnlyOnce("EarlyWork.start was skipped")
-                .containsOnlyOnce("Work.find was skipped");
     }
 
     @Test
@@ -226,7 +222,7 @@ class FirstCallsTest {
         }
 
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void start() {}
 
         @Override
@@ -257,12 +253,12 @@ class FirstCallsTest {
             this.calls = calls;
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {
             calls.add("runner");
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void ready() {
             calls.add("ready");
         }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -283,7 +284,7 @@ class LeaderOnlyTest {
         private final AtomicInteger calls = new AtomicInteger();
         private final AtomicInteger finished = new AtomicInteger();
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {
             calls.incrementAndGet();
         }
@@ -294,13 +295,13 @@ class LeaderOnlyTest {
             return Optional.of("found");
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         void give(Runnable action) {
             action.run();
         }
 
         @Async
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void runAsynchronously(CountDownLatch proceed) {
             calls.incrementAndGet();
             try {
@@ -356,7 +357,7 @@ class LeaderOnlyTest {
     static class OrdersWork {
         private final AtomicInteger calls = new AtomicInteger();
 
-        @LeaderOnly("orders")
+        @LeaderOnly(value = "orders", onStandby = SKIP)
         public void run() {
             calls.incrementAndGet();
         }
@@ -373,7 +374,7 @@ class LeaderOnlyTest {
     }
 
     static final class FinalWork {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {}
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -222,26 +223,26 @@ class OtherAdviceTest {
     }
 
     static class Work {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Retryable(delay = 0)
         @Transactional
         public void retried(Runnable body) {
             body.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @ConcurrencyLimit(1)
         public void limited(Runnable body) {
             body.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @Async
         public void asynchronous(Runnable body) {
             body.run();
         }
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void advised(Runnable body) {
             body.run();
         }
@@ -257,7 +258,7 @@ class OtherAdviceTest {
     }
 
     static class ListenerWithOtherWork extends Listener {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {}
     }
 

@@ -3,7 +3,6 @@ package io.leasehold.spring.internal.leaderonly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.mockito.Mockito.mock;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
@@ -16,13 +15,10 @@ import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
 import io.leasehold.spring.internal.listener.HandlerSources;
 import io.leasehold.spring.support.FakeContainer;
-import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseConfigurationException;
 import io.leasehold.store.LeaseStore;
-import jakarta.jms.Message;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -42,7 +38,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.jms.listener.adapter.MessageListenerAdapter;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -73,21 +68,6 @@ class SkippedCallsTest {
         other.start();
         await().until(other::isHeld);
         return runner;
-    }
-
-    @Test
-    void aTaskThatEveryInstanceSchedulesIsNotReportedAsLost(CapturedOutput log) {
-        runSourceOnEveryInstance();
-        standby().withBean(Service.class).run(context -> {
-            ManualScheduler scheduler = new ManualScheduler(Instant.EPOCH);
-            var unused = scheduler.schedule(() -> context.getBean(Service.class).call(() -> {}), Instant.EPOCH);
-
-            scheduler.runDue();
-
-            assertThat(log)
-                    .contains("was skipped", "expected if every instance")
-                    .doesNotContain("is lost");
-        });
     }
 
     @Test
@@ -198,21 +178,6 @@ class SkippedCallsTest {
                 .run(context -> assertThat(context).hasNotFailed());
 
         assertThat(output).containsOnlyOnce("JobAndHandler.accept runs on every instance");
-    }
-
-    @Test
-    void aCallFromAListenerThatFollowsNoLeaseIsSkippedWithOneWarning(CapturedOutput output) {
-        runSourceOnEveryInstance();
-        standby().withBean(Service.class).run(context -> {
-            Service service = context.getBean(Service.class);
-
-            MessageListenerAdapter listener = new MessageListenerAdapter((jakarta.jms.MessageListener)
-                    message -> assertThat(service.call(() -> {})).isEmpty());
-            listener.onMessage(mock(Message.class), null);
-            listener.onMessage(mock(Message.class), null);
-
-            assertThat(output).containsOnlyOnce("Service.call was skipped");
-        });
     }
 
     static class Service {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static io.leasehold.spring.support.SetupOutcome.problemsOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -71,7 +72,7 @@ class StartupMethodsTest {
 
     static class Runner implements ApplicationRunner {
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(ApplicationArguments arguments) {}
     }
 
@@ -80,7 +81,7 @@ class StartupMethodsTest {
 
     static class CommandLine implements CommandLineRunner {
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(String... arguments) {}
     }
 
@@ -105,14 +106,14 @@ class StartupMethodsTest {
     }
 
     static class OnRefresh {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @EventListener
         void on(ContextRefreshedEvent event) {}
     }
 
     static class StartedListener implements ApplicationListener<ApplicationStartedEvent> {
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void onApplicationEvent(ApplicationStartedEvent event) {}
     }
 
@@ -131,7 +132,7 @@ class StartupMethodsTest {
     }
 
     static class AnyEvent {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @EventListener
         void on(ApplicationEvent event) {}
     }
@@ -140,7 +141,7 @@ class StartupMethodsTest {
         @Override
         public void run(String... arguments) {}
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run(int batch) {}
     }
 }

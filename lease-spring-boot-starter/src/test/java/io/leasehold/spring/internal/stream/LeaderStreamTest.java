@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.stream;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -211,7 +212,7 @@ class LeaderStreamTest {
     }
 
     static class Service {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void store() {}
     }
 

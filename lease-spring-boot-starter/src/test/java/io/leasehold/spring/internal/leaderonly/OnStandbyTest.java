@@ -1,22 +1,30 @@
 package io.leasehold.spring.internal.leaderonly;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeadershipAcquired;
+import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.ManualScheduler;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.spring.support.SetupOutcome;
+import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import jakarta.annotation.PostConstruct;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,14 +35,19 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.task.SyncTaskExecutor;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.AsyncConfigurer;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.test.web.servlet.MvcResult;
@@ -46,10 +59,10 @@ import org.springframework.web.context.request.async.DeferredResult;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 
-/** A call that can't run is skipped only if its return answers nobody. The application starts as a standby. */
+/** A call that can't run does what its method declares, whoever makes it. The application starts as a standby. */
 @NullMarked
 @Tag("slow")
-class CallersTest {
+class OnStandbyTest {
     private final LeaseStore store = MemoryStores.lease();
     private final AtomicInteger runs = new AtomicInteger();
 
@@ -165,17 +178,91 @@ class CallersTest {
     }
 
     @Test
-    void aRequestSkipsAJobAnEventsListenersAndAMethodThatReturnsAnOptional() throws Exception {
-        try (Replica replica = start(Work.class, Relay.class)) {
+    void aRequestSkipsAJobAndAMethodThatReturnsAnOptional() throws Exception {
+        try (Replica replica = start(Work.class)) {
             int status = post(() -> {
                 replica.context().getBean(Work.class).job();
-                replica.context().publishEvent("order");
                 replica.context().getBean(LeaderOnlyService.class).offer("order");
             });
 
             assertThat(status).isEqualTo(200);
-            assertThat(replica.listeners().skippedCalls()).isEqualTo(4);
+            assertThat(replica.listeners().skippedCalls()).isEqualTo(2);
         }
+    }
+
+    @Test
+    void aCallThrowsThroughAnEventOnAnotherThreadAndWithAnyResult() {
+        try (Replica replica = start(Work.class, Relay.class)) {
+            Work work = replica.context().getBean(Work.class);
+            List<Runnable> calls = List.of(
+                    () -> replica.context().publishEvent("order"),
+                    () -> replica.context().publishEvent(1),
+                    () -> CompletableFuture.runAsync(() -> work.on(1)).join(),
+                    work::triggeredJob,
+                    work::find,
+                    work::count);
+
+            assertThat(calls)
+                    .allSatisfy(call -> assertThatThrownBy(() -> post(call))
+                            .satisfies(failure -> assertThat(Causes.include(failure, NotHolderException.class))
+                                    .isTrue()));
+            assertThat(replica.listeners().skippedCalls()).isZero();
+        }
+    }
+
+    @Test
+    void theSchedulersCallsOfAThrowingJobAreSkipped() {
+        ManualScheduler scheduler = new ManualScheduler(Instant.EPOCH);
+        try (Replica replica = Replica.start(store, context -> {
+            context.registerBean("taskScheduler", TaskScheduler.class, () -> scheduler);
+            context.registerBean(TriggeredJob.class);
+        })) {
+            scheduler.runDue();
+
+            assertThat(replica.listeners().skippedCalls()).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"file, false", "none, false", "file, true"})
+    void aVoidMethodHasToDeclareItsReaction(String kind, boolean lazy) {
+        ApplicationContextRunner runner = new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withPropertyValues(Replica.properties())
+                .withBean(Undeclared.class, Undeclared::new, definition -> definition.setLazyInit(lazy));
+
+        assertThat(SetupOutcome.problemsOf(
+                        kind.equals("none")
+                                ? runner.withPropertyValues("lease.store=none")
+                                : runner.withBean(LeaseStore.class, MemoryStores::lease)))
+                .allMatch(problem -> problem.contains("onStandby = THROW") && problem.contains("split the method"))
+                .map(problem -> problem.replaceAll("(?s).*Undeclared\\.(\\w+) doesn't say.*", "$1"))
+                .containsExactlyInAnyOrder("store", "onOrder");
+    }
+
+    static class Undeclared {
+        @LeaderOnly
+        void store(String order) {}
+
+        @LeaderOnly
+        @EventListener
+        void onOrder(String order) {}
+
+        @LeaderOnly
+        @EventListener({LeadershipAcquired.class, LeadershipLost.class})
+        void onLeadership() {}
+
+        @LeaderOnly
+        Optional<String> offer(String order) {
+            return Optional.of(order);
+        }
+    }
+
+    @EnableScheduling
+    static class TriggeredJob {
+        @LeaderOnly(onStandby = THROW)
+        @Scheduled(fixedRate = 1000)
+        void run() {}
     }
 
     @Test
@@ -209,7 +296,7 @@ class CallersTest {
     private void runsAfterTheTakeover(Consumer<Runnable> repeat) {
         try (Replica replica = start()) {
             LeaderOnlyService service = replica.context().getBean(LeaderOnlyService.class);
-            repeat.accept(() -> service.call(runs::incrementAndGet));
+            repeat.accept(() -> service.tick(runs::incrementAndGet));
             await().until(() -> replica.listeners().skippedCalls() > 1);
 
             other.close();
@@ -239,7 +326,7 @@ class CallersTest {
     @Test
     void aTimersAsynchronousCallDoesNotFail() {
         try (Replica replica = start(Asynchronous.class, Work.class)) {
-            replica.context().getBean(Work.class).later(runs::incrementAndGet);
+            replica.context().getBean(Work.class).tickLater(runs::incrementAndGet);
 
             assertThat(replica.listeners().skippedCalls()).isOne();
             assertThat(replica.context().getBean(Asynchronous.class).failures).isEmpty();
@@ -268,7 +355,7 @@ class CallersTest {
         CompletableFuture<String> loop() {
             CompletableFuture<String> done = new CompletableFuture<>();
             return CompletableFuture.runAsync(() -> await().until(() -> {
-                        service.call(() -> done.complete("done"));
+                        service.tick(() -> done.complete("done"));
                         return done.isDone();
                     }))
                     .thenCompose(ended -> done);
@@ -298,19 +385,39 @@ class CallersTest {
     }
 
     static class Work {
-        @LeaderOnly
+        @LeaderOnly(onStandby = THROW)
         @Async
         public void later(Runnable work) {
             work.run();
+        }
+
+        @LeaderOnly(onStandby = SKIP)
+        @Async
+        public void tickLater(Runnable work) {
+            work.run();
+        }
+
+        @LeaderOnly(onStandby = THROW)
+        @Scheduled(cron = "-")
+        public void triggeredJob() {}
+
+        @LeaderOnly(onStandby = THROW)
+        public Optional<String> find() {
+            return Optional.empty();
+        }
+
+        @LeaderOnly(onStandby = THROW)
+        public int count() {
+            return 0;
         }
 
         @LeaderOnly
         @Scheduled(cron = "-")
         public void job() {}
 
-        @LeaderOnly
+        @LeaderOnly(onStandby = THROW)
         @EventListener
-        public void on(String order) {}
+        public void on(Integer order) {}
     }
 
     record Relay(LeaderOnlyService service) {

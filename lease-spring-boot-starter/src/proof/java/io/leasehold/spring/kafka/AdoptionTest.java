@@ -1,0 +1,201 @@
+package io.leasehold.spring.kafka;
+
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.leasehold.NotHolderException;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeaderOnly;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.EventListener;
+import org.springframework.kafka.annotation.KafkaListener;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * A standby's listener makes a call that the check at startup can't see. The instance leads the lease {@code reports}, and takes
+ * over {@code orders} once its listener has stopped.
+ */
+@NullMarked
+class AdoptionTest {
+    @AutoClose
+    private static final KafkaTechnology KAFKA = new KafkaTechnology();
+
+    private final String topic = "orders-" + UUID.randomUUID();
+    private final List<String> orders =
+            IntStream.range(0, 40).mapToObj(String::valueOf).toList();
+    private final Queue<String> stored = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<Consumer<String>> handler = new CompletableFuture<>();
+    private final List<ConfigurableApplicationContext> instances = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    enum Way {
+        DIRECT,
+        CAUGHT,
+        FUTURE,
+        SCHEDULER,
+        EVENT
+    }
+
+    @BeforeAll
+    static void startBroker() throws Exception {
+        KAFKA.startBroker();
+    }
+
+    @AfterEach
+    void close() {
+        handler.complete(order -> {});
+        instances.forEach(ConfigurableApplicationContext::close);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noRecordIsLost(Way way) {
+        ApplicationContext standby = startStandby(Listener.class);
+        Service service = standby.getBean(Service.class);
+        handler.complete(order -> {
+            Runnable store = () -> stored.add(order);
+            switch (way) {
+                case DIRECT -> service.call(store);
+                case CAUGHT -> {
+                    try {
+                        service.call(store);
+                    } catch (NotHolderException e) {
+                        assertThat(e).hasMessageContaining("'orders'");
+                    }
+                }
+                case FUTURE ->
+                    CompletableFuture.runAsync(() -> service.call(store)).join();
+                case SCHEDULER ->
+                    Mono.fromRunnable(() -> service.call(store))
+                            .subscribeOn(Schedulers.boundedElastic())
+                            .block();
+                case EVENT -> standby.publishEvent(store);
+            }
+        });
+
+        assertEachIsStoredOnce(standby);
+    }
+
+    @Test
+    void aContainerThatIsRegisteredAfterTheStartLosesNoRecord() {
+        ApplicationContext standby = startStandby(LateListener.class);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        standby.getBean(LateListener.class);
+
+        assertEachIsStoredOnce(standby);
+    }
+
+    @Test
+    void theRecordsBeforeTheRefusedOneAreNotRepeated() {
+        ApplicationContext standby = startStandby(Listener.class);
+        handler.complete(order -> {
+            if (order.equals("30")) {
+                standby.getBean(Service.class).call(() -> {});
+            }
+            stored.add(order);
+        });
+
+        assertEachIsStoredOnce(standby);
+    }
+
+    private void assertEachIsStoredOnce(ApplicationContext standby) {
+        await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
+        assertThat(lease(standby, "reports").listeners().running()).isEmpty();
+
+        instances.getFirst().close();
+
+        await().untilAsserted(() -> assertThat(stored).containsExactlyElementsOf(orders));
+    }
+
+    private ApplicationContext startStandby(Class<?> listener) {
+        orders.forEach(order -> KAFKA.publish(topic, "key", order));
+        ApplicationContext leader = start(Application.class);
+        await().until(lease(leader, "orders").lease()::isHeld);
+        lease(leader, "reports").lease().rest(Duration.ofDays(1));
+        ApplicationContext standby = start(Application.class, Service.class, listener);
+        await().until(lease(standby, "reports").lease()::isHeld);
+        return standby;
+    }
+
+    private static LeaderLifecycle lease(ApplicationContext context, String name) {
+        return context.getBeanProvider(LeaderLifecycle.class).stream()
+                .filter(each -> each.lease().settings().name().equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private ApplicationContext start(Class<?>... beans) {
+        instances.add(new SpringApplicationBuilder(beans)
+                .web(WebApplicationType.NONE)
+                .properties(KAFKA.properties())
+                .properties(
+                        "spring.main.banner-mode=off",
+                        "lease.renew-interval=150ms",
+                        "lease.leases.orders.ttl=1h",
+                        "lease.leases.reports.ttl=1h",
+                        "lease.file.path=" + directory,
+                        "destination=" + topic)
+                .initializers(created -> created.getBeanFactory().registerSingleton("handler", handler))
+                .run());
+        return instances.getLast();
+    }
+
+    @EnableAutoConfiguration
+    static class Application {}
+
+    static class Service {
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        @EventListener
+        void call(Runnable work) {
+            work.run();
+        }
+    }
+
+    static class Listener {
+        private final CompletableFuture<Consumer<String>> handler;
+
+        Listener(CompletableFuture<Consumer<String>> handler) {
+            this.handler = handler;
+        }
+
+        @KafkaListener(id = "listener", idIsGroup = false, topics = "${destination}")
+        void receive(String order) {
+            handler.join().accept(order);
+        }
+    }
+
+    @Lazy
+    static class LateListener extends Listener {
+        LateListener(CompletableFuture<Consumer<String>> handler) {
+            super(handler);
+        }
+    }
+}
