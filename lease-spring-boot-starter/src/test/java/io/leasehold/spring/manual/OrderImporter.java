@@ -1,6 +1,6 @@
 package io.leasehold.spring.manual;
 
-import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 
 import io.leasehold.spring.LeaderOnly;
 import org.jspecify.annotations.NullMarked;
@@ -17,7 +17,7 @@ class OrderImporter {
         this.jdbc = jdbc;
     }
 
-    @LeaderOnly(onStandby = SKIP)
+    @LeaderOnly(onStandby = THROW)
     @Transactional
     public void load(String region) {
         jdbc.sql("insert into imports (region) values (?)").param(region).update();
