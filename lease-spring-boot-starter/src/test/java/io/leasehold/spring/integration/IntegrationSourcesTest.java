@@ -1,6 +1,6 @@
 package io.leasehold.spring.integration;
 
-import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -224,21 +224,19 @@ class IntegrationSourcesTest {
     }
 
     @Test
-    void aCallFromAnUnknownAdapterIsReported(CapturedOutput output) {
+    void aThrowingCallFromAnUnknownAdapterIsRefused() {
         runner().withBean(OrderService.class)
                 .withBean(CallingFlow.class)
-                .run(context -> assertThat(output).contains("If messages of [feed] reach the @LeaderOnly method"));
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("Add 'feed' to lease.listeners"));
     }
 
     @Test
-    void aCallFromAnUnknownAdapterIsNotReportedIfTheSourceFollows(CapturedOutput output) {
+    void aThrowingCallIsAcceptedIfItsSourceFollows() {
         runner().withBean(OrderService.class)
                 .withBean(CallingFlow.class)
                 .withPropertyValues("lease.listeners=feed")
-                .run(context -> {
-                    assertThat(stopped(context)).containsExactly("feed");
-                    assertThat(output).doesNotContain("If messages of");
-                });
+                .run(context -> assertThat(stopped(context)).containsExactly("feed"));
     }
 
     private ApplicationContextRunner runner() {
@@ -311,7 +309,7 @@ class IntegrationSourcesTest {
     }
 
     static class OrderService {
-        @LeaderOnly(onStandby = SKIP)
+        @LeaderOnly(onStandby = THROW)
         public void store(String order) {}
     }
 

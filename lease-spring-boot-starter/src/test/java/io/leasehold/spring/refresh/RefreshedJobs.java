@@ -1,5 +1,7 @@
 package io.leasehold.spring.refresh;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.job.JobCluster.Work;
@@ -129,7 +131,7 @@ final class RefreshedJobs {
 
     static class Unscheduled extends Job {
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() throws Exception {
             work.run();
         }

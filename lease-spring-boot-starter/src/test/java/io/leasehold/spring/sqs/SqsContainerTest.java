@@ -1,5 +1,6 @@
 package io.leasehold.spring.sqs;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -324,7 +325,7 @@ class SqsContainerTest {
     }
 
     static class Annotated implements MessageListener<String> {
-        @LeaderOnly
+        @LeaderOnly(onStandby = THROW)
         @Override
         public void onMessage(org.springframework.messaging.Message<String> message) {}
     }

@@ -12,11 +12,11 @@ import io.leasehold.spring.internal.work.MessageCounts;
 import io.leasehold.spring.internal.work.RefusedCall;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,10 +117,9 @@ public final class MessageGate {
         Consumer<RefusedCall> adopt = adoption;
         if (group == null && adopt != null) {
             // The listener may have hidden the refusal, or made the call on another thread.
-            Stream.concat(Stream.ofNullable(LeaderContext.current().refusedCall()), Causes.of(failure).stream())
-                    .filter(RefusedCall.class::isInstance)
-                    .findFirst()
-                    .ifPresent(refusal -> adopt.accept((RefusedCall) refusal));
+            Optional.ofNullable(LeaderContext.current().refusedCall())
+                    .or(() -> RefusedCall.behind(failure))
+                    .ifPresent(adopt);
         }
         Group current = group;
         if (current != null

@@ -1,25 +1,34 @@
 package io.leasehold.spring.internal.work;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
 
-/** The exception of a {@code @LeaderOnly} call that can't run on this instance. */
-public final class RefusedCall extends NotHolderException {
-    private static final long serialVersionUID = 1L;
+/** A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. */
+public record RefusedCall(NotHolderException exception, String lease) {
+    /** A subclass of the exception would change its name in the application's logs and meters. */
+    private static final Map<Throwable, String> LEASES = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** A bean that sees each refusal of an unknown caller, on the caller's thread and before it is thrown. */
     public interface Listener {
         void onRefusal(RefusedCall refusal);
     }
 
-    private final String lease;
-
-    public RefusedCall(Object method, String lease) {
-        super("The @LeaderOnly method " + method + " was called while this process does not hold the lease '" + lease
-                + "'");
-        this.lease = lease;
+    public static RefusedCall of(Object method, String lease) {
+        NotHolderException exception = new NotHolderException("The @LeaderOnly method " + method
+                + " was called while this process does not hold the lease '" + lease + "'");
+        LEASES.put(exception, lease);
+        return new RefusedCall(exception, lease);
     }
 
-    public String lease() {
-        return lease;
+    /** The refusal among the causes of a failure, from any thread. */
+    public static Optional<RefusedCall> behind(Throwable failure) {
+        return Causes.of(failure).stream()
+                .filter(LEASES::containsKey)
+                .findFirst()
+                .map(cause -> new RefusedCall((NotHolderException) cause, LEASES.getOrDefault(cause, "")));
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.spring.internal.job;
 
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static io.leasehold.spring.internal.job.JobCluster.at;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -155,7 +156,7 @@ class OverlapTest {
 
     static class NotScheduled extends Job {
         @Override
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         public void run() {
             work();
         }

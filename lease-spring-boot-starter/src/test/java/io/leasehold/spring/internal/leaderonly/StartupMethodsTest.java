@@ -100,7 +100,7 @@ class StartupMethodsTest {
     }
 
     static class OnReady {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @EventListener(ApplicationReadyEvent.class)
         void ready() {}
     }
@@ -126,7 +126,7 @@ class StartupMethodsTest {
     }
 
     static class AlsoInEachTerm {
-        @LeaderOnly
+        @LeaderOnly(onStandby = SKIP)
         @EventListener({ApplicationReadyEvent.class, LeadershipAcquired.class})
         void prepare() {}
     }
