@@ -128,15 +128,20 @@ final class UnnamedListeners {
 
     /** A container that wasn't found would consume on a standby. */
     void requireAllFound(SetupProblems problems) {
-        demands.stream()
-                .filter(demand -> namesOf(demand).count() < demand.containers())
-                .forEach(
-                        demand -> problems.add(
-                                new LeaseConfigurationException(
-                                        "@LeaderOnly on " + demand.declaration()
-                                                + ": the container of a listener without an id can't be found.",
-                                        "Check that the listener annotation is enabled. If your code wraps the container's listener, or"
-                                                + " adds the technology, set the annotation's id. With Kafka, set idIsGroup = false"
-                                                + " in the same change, or the id becomes a new consumer group that skips waiting records.")));
+        for (Demand demand : demands) {
+            String subject = "@LeaderOnly on " + demand.declaration();
+            if (ListenerAnnotations.inEffectOn(demand.declaration().element()).isEmpty()) {
+                problems.add(new LeaseConfigurationException(
+                        subject + ": Spring creates no container for the @JmsListener of an overridden method.",
+                        "Repeat @JmsListener on the overriding method."));
+            } else if (namesOf(demand).count() < demand.containers()) {
+                problems.add(
+                        new LeaseConfigurationException(
+                                subject + ": the container of a listener without an id can't be found.",
+                                "Check that the listener annotation is enabled. If your code wraps the container's listener, or"
+                                        + " adds the technology, set the annotation's id. With Kafka, set idIsGroup = false"
+                                        + " in the same change, or the id becomes a new consumer group that skips waiting records."));
+            }
+        }
     }
 }
