@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Under a dead-letter policy, each nack uses up a delivery attempt. Until another instance has had its turn, only one message
  * is therefore nacked after each pause.
+ *
+ * <p>The pause grows from {@code lease.retry-delay} to half the ttl. An {@link #OUTAGE} that lasts for a ttl fails the container.
  */
 final class HandlerBackOff {
     /** Fewer failed messages between two successes are probably bad messages, and not an outage. */

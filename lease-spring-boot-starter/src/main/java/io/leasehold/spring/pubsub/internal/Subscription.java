@@ -173,6 +173,7 @@ public final class Subscription {
         return !hasDeadLetterPolicy || call.compareTo(affordableTime()) <= 0;
     }
 
+    /** What one call, or the prefetched messages, may take of a stop's time. By default, that is five seconds. */
     private Duration affordableTime() {
         return timeToFinish().dividedBy(4);
     }
