@@ -26,6 +26,7 @@ class InheritedListenersTest {
     @ValueSource(
             classes = {
                 Inherits.class,
+                InheritsThroughBridge.class,
                 Overrides.class,
                 Implements.class,
                 ImplementsGeneric.class,
@@ -240,4 +241,13 @@ class InheritedListenersTest {
         @KafkaListener(topics = "orders")
         public void receive(String order) {}
     }
+
+    static class PackagePrivate {
+        @LeaderOnly
+        @JmsListener(destination = "orders")
+        public void receive(String order) {}
+    }
+
+    /** The compiler adds a bridge method. */
+    public static class InheritsThroughBridge extends PackagePrivate {}
 }
