@@ -2,23 +2,25 @@ package io.leasehold.spring.internal.setup;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.SerializedLambda;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.core.NativeDetector;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
@@ -56,35 +58,55 @@ public final class MethodCalls {
     }
 
     private static List<Call> read(Method method) {
-        Body body = new Body(method.getDeclaringClass().getClassLoader());
-        return visit(method, body) ? List.copyOf(body.calls) : List.of();
+        List<Call> calls = new ArrayList<>();
+        return visit(method, code -> addCalls(method.getDeclaringClass(), code, calls))
+                ? List.copyOf(calls)
+                : List.of();
     }
 
-    /** Passes a method's instructions to the visitor. Returns false if they can't be read. */
-    static boolean visit(Method method, MethodVisitor body) {
-        Class<?> type = method.getDeclaringClass();
-        try (InputStream code = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-            if (code == null) {
-                return false;
+    private static void addCalls(Class<?> caller, List<CodeElement> code, List<Call> calls) {
+        for (int i = 0; i < code.size(); i++) {
+            if (code.get(i) instanceof InvokeInstruction call) {
+                boolean isStatement =
+                        call.type().stringValue().endsWith(")V") || discards(code.subList(i + 1, code.size()));
+                resolve(caller, call, isStatement ? Use.STATEMENT : Use.RESULT).ifPresent(calls::add);
+            } else if (code.get(i) instanceof InvokeDynamicInstruction function) {
+                implementationOf(function)
+                        .flatMap(target -> resolve(caller, target))
+                        .ifPresent(calls::add);
             }
-            new ClassReader(code).accept(select(method, body), ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-            return true;
-        } catch (IOException | RuntimeException | LinkageError e) {
-            LOG.debug("Can't read the calls of {}", method, e);
-            return false;
         }
     }
 
-    private static ClassVisitor select(Method method, MethodVisitor body) {
-        return new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public @Nullable MethodVisitor visitMethod(
-                    int access, String name, String descriptor, String signature, String[] exceptions) {
-                return name.equals(method.getName()) && descriptor.equals(Type.getMethodDescriptor(method))
-                        ? body
-                        : null;
+    private static boolean discards(List<CodeElement> rest) {
+        for (CodeElement element : rest) {
+            if (element instanceof Instruction next && next.opcode() != Opcode.CHECKCAST) {
+                return next.opcode() == Opcode.POP || next.opcode() == Opcode.POP2;
             }
-        };
+        }
+        return false;
+    }
+
+    /** Passes the code of a method or a constructor to the reader. Returns false if the code, or a class in it, can't be read. */
+    static boolean visit(Executable member, Consumer<List<CodeElement>> reader) {
+        Class<?> type = member.getDeclaringClass();
+        String name = member instanceof Method ? member.getName() : ConstantDescs.INIT_NAME;
+        Class<?> result = member instanceof Method method ? method.getReturnType() : void.class;
+        String descriptor =
+                MethodType.methodType(result, member.getParameterTypes()).descriptorString();
+        try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
+            if (file == null) {
+                return false;
+            }
+            ClassFile.of().parse(file.readAllBytes()).methods().stream()
+                    .filter(each -> each.methodName().equalsString(name)
+                            && each.methodType().equalsString(descriptor))
+                    .forEach(each -> each.code().ifPresent(code -> reader.accept(code.elementList())));
+            return true;
+        } catch (IOException | RuntimeException | LinkageError e) {
+            LOG.debug("Can't read the calls of {}", member, e);
+            return false;
+        }
     }
 
     /** The body of a serializable lambda, or the target of a serializable method reference. Empty for any other object. */
@@ -98,7 +120,7 @@ public final class MethodCalls {
             ReflectionUtils.makeAccessible(replace);
             SerializedLambda lambda = (SerializedLambda) replace.invoke(function);
             return resolve(
-                    type.getClassLoader(),
+                    type,
                     lambda.getImplClass(),
                     lambda.getImplMethodName(),
                     lambda.getImplMethodSignature(),
@@ -114,61 +136,37 @@ public final class MethodCalls {
         return type.getPackageName().replaceFirst("^([^.]+\\.[^.]+)\\..*", "$1");
     }
 
-    static Optional<Call> resolve(@Nullable ClassLoader loader, String owner, String name, String descriptor, Use use) {
-        Class<?> type = ClassUtils.resolveClassName(Type.getObjectType(owner).getClassName(), loader);
-        Class<?>[] parameters =
-                MethodType.fromMethodDescriptorString(descriptor, loader).parameterArray();
+    /** The body of a lambda, or the target of a method reference. Empty for other instructions, such as a concatenation. */
+    static Optional<DirectMethodHandleDesc> implementationOf(InvokeDynamicInstruction function) {
+        return function.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+                ? Optional.of((DirectMethodHandleDesc) function.bootstrapArgs().get(1))
+                : Optional.empty();
+    }
+
+    static Optional<Call> resolve(Class<?> caller, InvokeInstruction call, Use use) {
+        return resolve(
+                caller,
+                call.owner().asInternalName(),
+                call.name().stringValue(),
+                call.type().stringValue(),
+                use);
+    }
+
+    static Optional<Call> resolve(Class<?> caller, DirectMethodHandleDesc target) {
+        String owner = target.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
+        return resolve(caller, owner, target.methodName(), target.lookupDescriptor(), Use.FUNCTION);
+    }
+
+    private static Optional<Call> resolve(Class<?> caller, String owner, String name, String descriptor, Use use) {
+        Class<?> type = load(caller, owner);
+        Class<?>[] parameters = MethodType.fromMethodDescriptorString(descriptor, caller.getClassLoader())
+                .parameterArray();
         Method method = ReflectionUtils.findMethod(type, name, parameters);
         return Optional.ofNullable(method != null ? method : ClassUtils.getMethodIfAvailable(type, name, parameters))
                 .map(found -> new Call(type, found, use));
     }
 
-    private static final class Body extends MethodVisitor {
-        private final List<Call> calls = new ArrayList<>();
-        private final @Nullable ClassLoader loader;
-
-        /** The latest call, while its result is on top of the stack. */
-        private @Nullable Call result;
-
-        Body(@Nullable ClassLoader loader) {
-            super(SpringAsmInfo.ASM_VERSION);
-            this.loader = loader;
-        }
-
-        @Override
-        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            boolean isVoid = descriptor.endsWith(")V");
-            Optional<Call> call = resolve(loader, owner, name, descriptor, isVoid ? Use.STATEMENT : Use.RESULT);
-            call.ifPresent(calls::add);
-            result = isVoid ? null : call.orElse(null);
-        }
-
-        @Override
-        public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-            if (bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory")
-                    && arguments[1] instanceof Handle target) {
-                resolve(loader, target.getOwner(), target.getName(), target.getDesc(), Use.FUNCTION)
-                        .ifPresent(calls::add);
-            }
-            result = null;
-        }
-
-        @Override
-        public void visitInsn(int opcode) {
-            if (result != null && (opcode == Opcodes.POP || opcode == Opcodes.POP2)) {
-                calls.set(calls.size() - 1, new Call(result.owner(), result.method(), Use.STATEMENT));
-            }
-            result = null;
-        }
-
-        @Override
-        public void visitVarInsn(int opcode, int variable) {
-            result = null;
-        }
-
-        @Override
-        public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-            result = null;
-        }
+    static Class<?> load(Class<?> caller, String internalName) {
+        return ClassUtils.resolveClassName(internalName.replace('/', '.'), caller.getClassLoader());
     }
 }

@@ -1,29 +1,39 @@
 package io.leasehold.spring.internal.setup;
 
+import io.leasehold.spring.internal.setup.MethodCalls.Call;
 import io.leasehold.spring.internal.setup.MethodCalls.Use;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.*;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.DirectMethodHandleDesc.Kind;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 
 /**
  * Reads from the bytecode which methods a method calls on {@code this}. The receiver's type can't show that, because a bean may
  * hold its own proxy. So this class follows {@code this} over the operand stack, and omits a call in case of doubt.
  *
- * <p>In a static method, the first parameter counts as {@code this}. Kotlin compiles lambdas and default arguments that way.
+ * <p>In a static method, the first parameter counts as {@code this}. Kotlin compiles lambdas and default arguments that way. In an
+ * inner class, the enclosing instance counts too.
  */
-public final class OwnCalls extends MethodVisitor {
+public final class OwnCalls {
+    /** The prefix of the field that holds an enclosing instance. */
+    private static final String OUTER = "this$";
+
     private final Class<?> type;
-    private final @Nullable ClassLoader loader;
+    private final Class<?> caller;
     private final List<Method> calls = new ArrayList<>();
     private final Map<Label, Long> stacksAtJumps = new HashMap<>();
 
@@ -33,20 +43,159 @@ public final class OwnCalls extends MethodVisitor {
     private boolean reachable = true;
     private boolean reassigned;
 
-    private OwnCalls(Class<?> type, @Nullable ClassLoader loader) {
-        super(SpringAsmInfo.ASM_VERSION);
+    private OwnCalls(Class<?> type, Class<?> caller) {
         this.type = type;
-        this.loader = loader;
+        this.caller = caller;
     }
 
     /**
-     * The methods that are called, including the bodies of lambdas and the targets of method references.
+     * The methods that are called, including the bodies of lambdas, the targets of method references, and the methods of the inner
+     * objects that are created. Empty for the JDK's own code.
      *
      * @param type the object's class, which may override them
      */
-    public static List<Method> in(Method method, Class<?> type) {
-        OwnCalls body = new OwnCalls(type, method.getDeclaringClass().getClassLoader());
-        return MethodCalls.visit(method, body) && !body.reassigned ? List.copyOf(body.calls) : List.of();
+    public static List<Method> in(Executable member, Class<?> type) {
+        OwnCalls body = new OwnCalls(type, member.getDeclaringClass());
+        boolean isRead = !body.caller.getName().startsWith("java.")
+                && MethodCalls.visit(member, code -> code.forEach(body::read));
+        return isRead && !body.reassigned ? body.calls : List.of();
+    }
+
+    private void read(CodeElement element) {
+        switch (element) {
+            case InvokeInstruction call -> invoke(call);
+            case InvokeDynamicInstruction function -> capture(function);
+            case FieldInstruction field -> access(field);
+            case LoadInstruction load when load.typeKind() == TypeKind.REFERENCE -> push(load.slot() == 0);
+            case LoadInstruction load -> move(0, load.typeKind().slotSize());
+            case StoreInstruction store -> {
+                reassigned |= store.slot() == 0;
+                move(store.typeKind().slotSize(), 0);
+            }
+            case ConstantInstruction constant -> move(0, constant.typeKind().slotSize());
+            case ArrayLoadInstruction load -> move(2, load.typeKind().slotSize());
+            case ArrayStoreInstruction store -> move(2 + store.typeKind().slotSize(), 0);
+            case ConvertInstruction cast ->
+                move(cast.fromType().slotSize(), cast.toType().slotSize());
+            case NewObjectInstruction _ -> move(0, 1);
+            case NewMultiArrayInstruction array -> move(array.dimensions(), 1);
+            case BranchInstruction branch -> branch(branch);
+            case TableSwitchInstruction table -> choose(table.defaultTarget(), table.cases());
+            case LookupSwitchInstruction lookup -> choose(lookup.defaultTarget(), lookup.cases());
+            case ReturnInstruction _, ThrowInstruction _ -> reachable = false;
+            case LabelTarget target -> arrive(target.label());
+            case OperatorInstruction operator ->
+                compute(operator.opcode(), operator.typeKind().slotSize());
+            case Instruction other -> compute(other.opcode(), 0);
+            default -> {}
+        }
+    }
+
+    /** A number is never {@code this}, so only the net change of the stack matters for an operator. */
+    private void compute(Opcode opcode, int secondOperand) {
+        switch (opcode) {
+            case DUP -> push(isThis(0));
+            case DUP2 -> move(0, 2);
+            case DUP_X1 -> move(2, 3);
+            case DUP_X2 -> move(3, 4);
+            case DUP2_X1 -> move(3, 5);
+            case DUP2_X2 -> move(4, 6);
+            case SWAP -> move(2, 2);
+            case POP, MONITORENTER, MONITOREXIT, LSHL, LSHR, LUSHR -> move(1, 0);
+            case POP2 -> move(2, 0);
+            case LCMP, DCMPL, DCMPG -> move(4, 1);
+            case INSTANCEOF, ARRAYLENGTH, INEG, LNEG, FNEG, DNEG -> move(1, 1);
+            default -> move(secondOperand, 0);
+        }
+    }
+
+    private void invoke(InvokeInstruction call) {
+        int operands = slotsOf(call.typeSymbol()) + (call.opcode() == Opcode.INVOKESTATIC ? 0 : 1);
+        if (call.name().equalsString(ConstantDescs.INIT_NAME)) {
+            if (isThis(operands - 2)) {
+                addInner(MethodCalls.load(caller, call.owner().asInternalName()));
+            }
+        } else if (isThis(operands - 1)) {
+            MethodCalls.resolve(caller, call, Use.RESULT)
+                    .ifPresent(own -> add(own, call.opcode() == Opcode.INVOKESPECIAL));
+        }
+        move(operands, TypeKind.from(call.typeSymbol().returnType()).slotSize());
+    }
+
+    private void capture(InvokeDynamicInstruction function) {
+        int captured = slotsOf(function.typeSymbol());
+        if (isThis(captured - 1)) {
+            MethodCalls.implementationOf(function)
+                    .ifPresent(target -> MethodCalls.resolve(caller, target)
+                            .ifPresent(own -> add(own, target.kind() == Kind.SPECIAL)));
+        }
+        move(captured, TypeKind.from(function.typeSymbol().returnType()).slotSize());
+    }
+
+    private void add(Call call, boolean isExact) {
+        if (Modifier.isStatic(call.method().getModifiers())) {
+            calls.add(call.method());
+        } else if (call.owner().isAssignableFrom(type)) {
+            calls.add(isExact ? call.method() : AopUtils.getMostSpecificMethod(call.method(), type));
+        }
+    }
+
+    private void addInner(Class<?> created) {
+        if (Stream.of(created.getDeclaredFields())
+                .anyMatch(field -> field.getName().startsWith(OUTER))) {
+            Stream.of(created.getDeclaredMethods())
+                    .filter(method -> !Modifier.isStatic(method.getModifiers()))
+                    .forEach(calls::add);
+        }
+    }
+
+    private static int slotsOf(MethodTypeDesc method) {
+        return method.parameterList().stream()
+                .mapToInt(each -> TypeKind.from(each).slotSize())
+                .sum();
+    }
+
+    private void access(FieldInstruction field) {
+        int size = TypeKind.from(field.typeSymbol()).slotSize();
+        boolean isOuter = field.name().stringValue().startsWith(OUTER);
+        switch (field.opcode()) {
+            case GETSTATIC -> move(0, size);
+            case PUTSTATIC -> move(size, 0);
+            case PUTFIELD -> move(1 + size, 0);
+            default -> move(isOuter ? 0 : 1, isOuter ? 0 : size);
+        }
+    }
+
+    private void branch(BranchInstruction branch) {
+        reachable = branch.opcode() != Opcode.GOTO && branch.opcode() != Opcode.GOTO_W;
+        if (reachable) {
+            // IF_ICMPEQ and its relatives compare two operands, and IFEQ and its relatives test one.
+            move(branch.opcode().name().startsWith("IF_") ? 2 : 1, 0);
+        }
+        jumpTo(branch.target());
+    }
+
+    private void choose(Label otherwise, List<SwitchCase> cases) {
+        move(1, 0);
+        jumpTo(otherwise);
+        cases.forEach(each -> jumpTo(each.target()));
+        reachable = false;
+    }
+
+    private void jumpTo(Label target) {
+        stacksAtJumps.merge(target, stack, (one, other) -> one & other);
+    }
+
+    private void arrive(Label label) {
+        if (reachable) {
+            jumpTo(label);
+        }
+        stack = stacksAtJumps.getOrDefault(label, 0L);
+        reachable = true;
+    }
+
+    private void push(boolean isThis) {
+        stack = (stack << 1) | (isThis ? 1 : 0);
     }
 
     private void move(int popped, int pushed) {
@@ -55,166 +204,5 @@ public final class OwnCalls extends MethodVisitor {
 
     private boolean isThis(int slotFromTop) {
         return slotFromTop >= 0 && slotFromTop < Long.SIZE && ((stack >>> slotFromTop) & 1) == 1;
-    }
-
-    private void add(String owner, String name, String descriptor, boolean isVirtual) {
-        MethodCalls.resolve(loader, owner, name, descriptor, Use.RESULT)
-                .map(call -> isVirtual ? AopUtils.getMostSpecificMethod(call.method(), type) : call.method())
-                .ifPresent(calls::add);
-    }
-
-    @Override
-    public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-        int operands = argumentSlots(descriptor) + (opcode == Opcodes.INVOKESTATIC ? 0 : 1);
-        if (isThis(operands - 1)) {
-            add(owner, name, descriptor, opcode == Opcodes.INVOKEVIRTUAL || opcode == Opcodes.INVOKEINTERFACE);
-        }
-        move(operands, Type.getReturnType(descriptor).getSize());
-    }
-
-    @Override
-    public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-        int captured = argumentSlots(descriptor);
-        if (isThis(captured - 1)
-                && bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory")
-                && arguments[1] instanceof Handle target) {
-            boolean isVirtual =
-                    target.getTag() == Opcodes.H_INVOKEVIRTUAL || target.getTag() == Opcodes.H_INVOKEINTERFACE;
-            add(target.getOwner(), target.getName(), target.getDesc(), isVirtual);
-        }
-        move(captured, Type.getReturnType(descriptor).getSize());
-    }
-
-    private static int argumentSlots(String descriptor) {
-        return (Type.getArgumentsAndReturnSizes(descriptor) >> 2) - 1;
-    }
-
-    @Override
-    public void visitVarInsn(int opcode, int variable) {
-        switch (opcode) {
-            case Opcodes.ALOAD -> stack = (stack << 1) | (variable == 0 ? 1 : 0);
-            case Opcodes.ILOAD, Opcodes.FLOAD -> move(0, 1);
-            case Opcodes.LLOAD, Opcodes.DLOAD -> move(0, 2);
-            default -> {
-                reassigned |= variable == 0;
-                move(opcode == Opcodes.LSTORE || opcode == Opcodes.DSTORE ? 2 : 1, 0);
-            }
-        }
-    }
-
-    @Override
-    public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-        int size = Type.getType(descriptor).getSize();
-        switch (opcode) {
-            case Opcodes.GETSTATIC -> move(0, size);
-            case Opcodes.PUTSTATIC -> move(size, 0);
-            case Opcodes.GETFIELD -> move(1, size);
-            default -> move(1 + size, 0);
-        }
-    }
-
-    /** Numbers and arrays are never {@code this}, so only the net change of the stack matters for their instructions. */
-    @Override
-    public void visitInsn(int opcode) {
-        switch (opcode) {
-            case Opcodes.LCONST_0, Opcodes.LCONST_1, Opcodes.DCONST_0, Opcodes.DCONST_1, Opcodes.DUP2 -> move(0, 2);
-            case Opcodes.DUP -> stack = (stack << 1) | (stack & 1);
-            case Opcodes.DUP_X1 -> move(2, 3);
-            case Opcodes.DUP_X2 -> move(3, 4);
-            case Opcodes.DUP2_X1 -> move(3, 5);
-            case Opcodes.DUP2_X2 -> move(4, 6);
-            case Opcodes.SWAP -> move(2, 2);
-            case Opcodes.I2L, Opcodes.I2D, Opcodes.F2L, Opcodes.F2D -> move(0, 1);
-            case Opcodes.L2I, Opcodes.L2F, Opcodes.D2I, Opcodes.D2F, Opcodes.FCMPL, Opcodes.FCMPG -> move(1, 0);
-            case Opcodes.POP, Opcodes.MONITORENTER, Opcodes.MONITOREXIT -> move(1, 0);
-            case Opcodes.POP2 -> move(2, 0);
-            case Opcodes.LCMP, Opcodes.DCMPL, Opcodes.DCMPG -> move(3, 0);
-            case Opcodes.LASTORE, Opcodes.DASTORE -> move(4, 0);
-            case Opcodes.LALOAD, Opcodes.DALOAD -> move(2, 2);
-            default -> visitInsnOfRange(opcode);
-        }
-    }
-
-    private void visitInsnOfRange(int opcode) {
-        if (isIn(opcode, Opcodes.ACONST_NULL, Opcodes.FCONST_2)) {
-            move(0, 1);
-        } else if (isIn(opcode, Opcodes.IALOAD, Opcodes.SALOAD) || isIn(opcode, Opcodes.ISHL, Opcodes.LUSHR)) {
-            move(1, 0);
-        } else if (isIn(opcode, Opcodes.IASTORE, Opcodes.SASTORE)) {
-            move(3, 0);
-        } else if (isIn(opcode, Opcodes.IADD, Opcodes.DREM) || isIn(opcode, Opcodes.IAND, Opcodes.LXOR)) {
-            // The odd opcodes are those for long and double.
-            move(1 + opcode % 2, 0);
-        } else if (isIn(opcode, Opcodes.IRETURN, Opcodes.RETURN) || opcode == Opcodes.ATHROW) {
-            leave();
-        }
-    }
-
-    private static boolean isIn(int opcode, int first, int last) {
-        return first <= opcode && opcode <= last;
-    }
-
-    @Override
-    public void visitIntInsn(int opcode, int operand) {
-        move(opcode == Opcodes.NEWARRAY ? 1 : 0, 1);
-    }
-
-    @Override
-    public void visitLdcInsn(Object value) {
-        move(0, value instanceof Long || value instanceof Double ? 2 : 1);
-    }
-
-    @Override
-    public void visitTypeInsn(int opcode, String name) {
-        if (opcode != Opcodes.CHECKCAST) {
-            move(opcode == Opcodes.NEW ? 0 : 1, 1);
-        }
-    }
-
-    @Override
-    public void visitMultiANewArrayInsn(String descriptor, int dimensions) {
-        move(dimensions, 1);
-    }
-
-    @Override
-    public void visitJumpInsn(int opcode, Label target) {
-        if (opcode != Opcodes.GOTO) {
-            move(isIn(opcode, Opcodes.IF_ICMPEQ, Opcodes.IF_ACMPNE) ? 2 : 1, 0);
-        }
-        jumpTo(target);
-        if (opcode == Opcodes.GOTO) {
-            leave();
-        }
-    }
-
-    @Override
-    public void visitTableSwitchInsn(int min, int max, Label otherwise, Label... cases) {
-        visitLookupSwitchInsn(otherwise, new int[0], cases);
-    }
-
-    @Override
-    public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
-        move(1, 0);
-        jumpTo(otherwise);
-        List.of(cases).forEach(this::jumpTo);
-        leave();
-    }
-
-    private void jumpTo(Label target) {
-        stacksAtJumps.merge(target, stack, (one, other) -> one & other);
-    }
-
-    private void leave() {
-        stack = 0;
-        reachable = false;
-    }
-
-    @Override
-    public void visitLabel(Label label) {
-        if (reachable) {
-            jumpTo(label);
-        }
-        stack = stacksAtJumps.getOrDefault(label, 0L);
-        reachable = true;
     }
 }
