@@ -6,10 +6,12 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.LoadableConstantEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ConstantDescs;
-import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.SerializedLambda;
 import java.lang.reflect.Executable;
@@ -18,10 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NativeDetector;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ConcurrentReferenceHashMap.ReferenceType;
@@ -54,28 +57,21 @@ public final class MethodCalls {
 
     /** The calls in a method's own body, in the order of the code and without constructors. */
     public static List<Call> in(Method method) {
-        return READ.computeIfAbsent(method, MethodCalls::read);
+        return READ.computeIfAbsent(method, _ -> read(method, code -> callsIn(method.getDeclaringClass(), code)));
     }
 
-    private static List<Call> read(Method method) {
+    private static List<Call> callsIn(Class<?> caller, List<CodeElement> code) {
         List<Call> calls = new ArrayList<>();
-        return visit(method, code -> addCalls(method.getDeclaringClass(), code, calls))
-                ? List.copyOf(calls)
-                : List.of();
-    }
-
-    private static void addCalls(Class<?> caller, List<CodeElement> code, List<Call> calls) {
         for (int i = 0; i < code.size(); i++) {
             if (code.get(i) instanceof InvokeInstruction call) {
-                boolean isStatement =
-                        call.type().stringValue().endsWith(")V") || discards(code.subList(i + 1, code.size()));
-                resolve(caller, call, isStatement ? Use.STATEMENT : Use.RESULT).ifPresent(calls::add);
+                boolean isVoid = call.type().stringValue().endsWith(")V");
+                Use use = isVoid || discards(code.subList(i + 1, code.size())) ? Use.STATEMENT : Use.RESULT;
+                resolve(caller, call.method(), use).ifPresent(calls::add);
             } else if (code.get(i) instanceof InvokeDynamicInstruction function) {
-                implementationOf(function)
-                        .flatMap(target -> resolve(caller, target))
-                        .ifPresent(calls::add);
+                resolve(caller, function).ifPresent(calls::add);
             }
         }
+        return calls;
     }
 
     private static boolean discards(List<CodeElement> rest) {
@@ -87,25 +83,22 @@ public final class MethodCalls {
         return false;
     }
 
-    /** Passes the code of a method or a constructor to the reader. Returns false if the code, or a class in it, can't be read. */
-    static boolean visit(Executable member, Consumer<List<CodeElement>> reader) {
+    /** What the reader finds in the code of a method or a constructor. Empty if the code, or a class in it, can't be read. */
+    static <T> List<T> read(Executable member, Function<List<CodeElement>, List<T>> reader) {
         Class<?> type = member.getDeclaringClass();
         String name = member instanceof Method ? member.getName() : ConstantDescs.INIT_NAME;
         Class<?> result = member instanceof Method method ? method.getReturnType() : void.class;
-        String descriptor =
-                MethodType.methodType(result, member.getParameterTypes()).descriptorString();
-        try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-            if (file == null) {
-                return false;
-            }
-            ClassFile.of().parse(file.readAllBytes()).methods().stream()
-                    .filter(each -> each.methodName().equalsString(name)
-                            && each.methodType().equalsString(descriptor))
-                    .forEach(each -> each.code().ifPresent(code -> reader.accept(code.elementList())));
-            return true;
+        MethodType signature = MethodType.methodType(result, member.getParameterTypes());
+        try (InputStream file = new ClassPathResource(ClassUtils.getClassFileName(type), type).getInputStream()) {
+            return ClassFile.of().parse(file.readAllBytes()).methods().stream()
+                    .filter(each -> each.methodName().equalsString(name))
+                    .filter(each -> each.methodType().equalsString(signature.descriptorString()))
+                    .flatMap(each -> each.code().stream())
+                    .flatMap(code -> reader.apply(code.elementList()).stream())
+                    .toList();
         } catch (IOException | RuntimeException | LinkageError e) {
             LOG.debug("Can't read the calls of {}", member, e);
-            return false;
+            return List.of();
         }
     }
 
@@ -119,12 +112,8 @@ public final class MethodCalls {
             Method replace = type.getDeclaredMethod("writeReplace");
             ReflectionUtils.makeAccessible(replace);
             SerializedLambda lambda = (SerializedLambda) replace.invoke(function);
-            return resolve(
-                    type,
-                    lambda.getImplClass(),
-                    lambda.getImplMethodName(),
-                    lambda.getImplMethodSignature(),
-                    Use.FUNCTION);
+            String name = lambda.getImplMethodName();
+            return resolve(type, lambda.getImplClass(), name, lambda.getImplMethodSignature(), Use.FUNCTION);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             LOG.debug("Can't read the target of {}", type, e);
             return Optional.empty();
@@ -137,24 +126,17 @@ public final class MethodCalls {
     }
 
     /** The body of a lambda, or the target of a method reference. Empty for other instructions, such as a concatenation. */
-    static Optional<DirectMethodHandleDesc> implementationOf(InvokeDynamicInstruction function) {
+    static Optional<Call> resolve(Class<?> caller, InvokeDynamicInstruction function) {
+        List<LoadableConstantEntry> arguments =
+                function.invokedynamic().bootstrap().arguments();
         return function.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
-                ? Optional.of((DirectMethodHandleDesc) function.bootstrapArgs().get(1))
+                ? resolve(caller, ((MethodHandleEntry) arguments.get(1)).reference(), Use.FUNCTION)
                 : Optional.empty();
     }
 
-    static Optional<Call> resolve(Class<?> caller, InvokeInstruction call, Use use) {
-        return resolve(
-                caller,
-                call.owner().asInternalName(),
-                call.name().stringValue(),
-                call.type().stringValue(),
-                use);
-    }
-
-    static Optional<Call> resolve(Class<?> caller, DirectMethodHandleDesc target) {
-        String owner = target.owner().descriptorString().replaceFirst("^L(.*);$", "$1");
-        return resolve(caller, owner, target.methodName(), target.lookupDescriptor(), Use.FUNCTION);
+    static Optional<Call> resolve(Class<?> caller, MemberRefEntry target, Use use) {
+        String descriptor = target.type().stringValue();
+        return resolve(caller, target.owner().asInternalName(), target.name().stringValue(), descriptor, use);
     }
 
     private static Optional<Call> resolve(Class<?> caller, String owner, String name, String descriptor, Use use) {

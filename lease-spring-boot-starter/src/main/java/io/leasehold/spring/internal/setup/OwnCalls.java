@@ -9,7 +9,6 @@ import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;
 import java.lang.classfile.instruction.*;
 import java.lang.constant.ConstantDescs;
-import java.lang.constant.DirectMethodHandleDesc.Kind;
 import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -41,7 +40,6 @@ public final class OwnCalls {
     private long stack;
 
     private boolean reachable = true;
-    private boolean reassigned;
 
     private OwnCalls(Class<?> type, Class<?> caller) {
         this.type = type;
@@ -55,10 +53,16 @@ public final class OwnCalls {
      * @param type the object's class, which may override them
      */
     public static List<Method> in(Executable member, Class<?> type) {
-        OwnCalls body = new OwnCalls(type, member.getDeclaringClass());
-        boolean isRead = !body.caller.getName().startsWith("java.")
-                && MethodCalls.visit(member, code -> code.forEach(body::read));
-        return isRead && !body.reassigned ? body.calls : List.of();
+        Class<?> caller = member.getDeclaringClass();
+        return caller.getName().startsWith("java.")
+                ? List.of()
+                : MethodCalls.read(member, new OwnCalls(type, caller)::callsIn);
+    }
+
+    private List<Method> callsIn(List<CodeElement> code) {
+        code.forEach(this::read);
+        boolean reassignsThis = code.stream().anyMatch(each -> each instanceof StoreInstruction to && to.slot() == 0);
+        return reassignsThis ? List.of() : calls;
     }
 
     private void read(CodeElement element) {
@@ -68,10 +72,7 @@ public final class OwnCalls {
             case FieldInstruction field -> access(field);
             case LoadInstruction load when load.typeKind() == TypeKind.REFERENCE -> push(load.slot() == 0);
             case LoadInstruction load -> move(0, load.typeKind().slotSize());
-            case StoreInstruction store -> {
-                reassigned |= store.slot() == 0;
-                move(store.typeKind().slotSize(), 0);
-            }
+            case StoreInstruction store -> move(store.typeKind().slotSize(), 0);
             case ConstantInstruction constant -> move(0, constant.typeKind().slotSize());
             case ArrayLoadInstruction load -> move(2, load.typeKind().slotSize());
             case ArrayStoreInstruction store -> move(2 + store.typeKind().slotSize(), 0);
@@ -116,7 +117,7 @@ public final class OwnCalls {
                 addInner(MethodCalls.load(caller, call.owner().asInternalName()));
             }
         } else if (isThis(operands - 1)) {
-            MethodCalls.resolve(caller, call, Use.RESULT)
+            MethodCalls.resolve(caller, call.method(), Use.RESULT)
                     .ifPresent(own -> add(own, call.opcode() == Opcode.INVOKESPECIAL));
         }
         move(operands, TypeKind.from(call.typeSymbol().returnType()).slotSize());
@@ -125,9 +126,7 @@ public final class OwnCalls {
     private void capture(InvokeDynamicInstruction function) {
         int captured = slotsOf(function.typeSymbol());
         if (isThis(captured - 1)) {
-            MethodCalls.implementationOf(function)
-                    .ifPresent(target -> MethodCalls.resolve(caller, target)
-                            .ifPresent(own -> add(own, target.kind() == Kind.SPECIAL)));
+            MethodCalls.resolve(caller, function).ifPresent(own -> add(own, false));
         }
         move(captured, TypeKind.from(function.typeSymbol().returnType()).slotSize());
     }

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.leaderonly;
 
 import static io.leasehold.spring.support.SetupOutcome.problemsOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.mockito.Mockito.mock;
 
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
@@ -39,6 +40,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -89,7 +91,8 @@ class SelfCallsTest {
                 ScheduledHelper.class,
                 FromDefaultMethod.class,
                 PrivateCallback.class,
-                AfterTheTerm.class
+                AfterTheTerm.class,
+                AlsoScheduled.class
             })
     void aCallOnTheOwnObjectIsRefused(Class<?> bean) {
         assertThat(problemsOf(runner.withBean(bean).withBean(Guard.class)))
@@ -111,7 +114,7 @@ class SelfCallsTest {
                 Bridged.class,
                 CallsSuper.class,
                 AnonymousClassWithProxy.class,
-                FinalTemplate.class,
+                InheritsSpringsDefaults.class,
                 OnAcquisition.class,
                 Listener.class,
                 ListenerClass.class,
@@ -136,6 +139,13 @@ class SelfCallsTest {
                 .singleElement()
                 .asString()
                 .contains(caller + ",");
+    }
+
+    @Test
+    void aFinalMethodRunsOnTheProxySoItsCallIsIntercepted() {
+        runner.withBean(FinalTemplate.class)
+                .withPropertyValues("lease.candidate=false")
+                .run(context -> assertThatNoException().isThrownBy(context.getBean(FinalTemplate.class)::execute));
     }
 
     @Test
@@ -570,9 +580,14 @@ class SelfCallsTest {
         protected void handleMessageInternal(Message<?> message) {}
     }
 
-    static class FinalTemplate extends Work {
+    static class FinalTemplate {
         public final void execute() {
-            work();
+            hook();
+        }
+
+        @LeaderOnly(onStandby = OnStandby.SKIP)
+        void hook() {
+            throw new IllegalStateException("A standby has run the hook");
         }
     }
 
@@ -592,6 +607,28 @@ class SelfCallsTest {
         @EventListener({LeadershipAcquired.class, LeadershipLost.class})
         void tick() {
             work();
+        }
+    }
+
+    static class AlsoScheduled extends Work {
+        @EventListener(LeadershipAcquired.class)
+        @Scheduled(cron = DAILY)
+        void tick() {
+            work();
+        }
+    }
+
+    static class InheritsSpringsDefaults implements SmartLifecycle {
+        @Override
+        public void start() {}
+
+        @Override
+        @LeaderOnly(onStandby = OnStandby.SKIP)
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
         }
     }
 
