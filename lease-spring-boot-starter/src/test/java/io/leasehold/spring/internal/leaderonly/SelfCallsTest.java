@@ -697,6 +697,7 @@ class SelfCallsTest {
         }
 
         @Bean
+        @SuppressWarnings("serial")
         PubSubListenerContainer orders() {
             return new PubSubListenerContainer(mock(PubSubTemplate.class), "orders", String.class, this::store);
         }
