@@ -14,7 +14,7 @@ interface Backlog {
         if (isFrom(source, "file") && PrivateFields.read(source, "scanner") != null) {
             return new DirectoryBacklog(source);
         }
-        if (isFrom(source, "file") && PrivateFields.read(source, "synchronizer") != null) {
+        if (isFrom(source, "file") && PrivateFields.read(source, "fileSource") != null) {
             return new DownloadBacklog(source);
         }
         if (isFrom(source, "feed")) {

@@ -88,9 +88,7 @@ final class EndpointCatalog implements ListenerSource {
         boolean matchesWildcard = isEndpoint
                 && first.getRole() == null
                 && first.isAutoStartup()
-                && (!InboundEndpoint.isLocal(first)
-                        || SocketClients.onlyReads(
-                                first, (ConfigurableListableBeanFactory) context.getAutowireCapableBeanFactory()))
+                && !InboundEndpoint.isLocal(first)
                 && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }

@@ -123,20 +123,12 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         return stopping && isContextClosed() && pollers().anyMatch(PollerEndpoint::delaysShutdown);
     }
 
-    /** Returns the startup warnings about risks that the guard can't remove. */
-    List<String> warnings() {
-        return sources().stream()
-                .map(source -> source.warning(false))
-                .filter(Objects::nonNull)
-                .toList();
-    }
-
     @Override
     public void check(SetupProblems problems) {
         for (AbstractEndpoint endpoint : endpoints) {
             if (InboundEndpoint.isInbound(endpoint)) {
                 WrappedContainers.check(String.valueOf(endpoint.getBeanName()), endpoint, context, problems);
-                UnsafeAdapters.check(endpoint, problems);
+                problems.collect(() -> UnsafeAdapters.check(endpoint, problems));
             }
         }
     }

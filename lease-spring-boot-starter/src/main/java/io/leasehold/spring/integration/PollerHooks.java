@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +23,7 @@ record PollerHooks(AbstractPollingEndpoint poller) {
      * one runs. Polls from before this call don't count, because one that hangs would block all later terms.
      */
     void aroundPolls(Consumer<Runnable> runner) {
+        PrivateFields.check(poller);
         // The executor's setter would make the poller count as asynchronous.
         var fields = new DirectFieldAccessor(poller);
         Executor current = (Executor) Objects.requireNonNull(fields.getPropertyValue(EXECUTOR));

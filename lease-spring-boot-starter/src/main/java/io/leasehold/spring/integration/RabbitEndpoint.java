@@ -1,5 +1,10 @@
 package io.leasehold.spring.integration;
 
+import org.springframework.amqp.core.Declarables;
+import org.springframework.amqp.core.Queue;
+import java.util.ArrayList;
+import java.util.List;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.internal.listener.EndpointStop;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +28,25 @@ final class RabbitEndpoint extends ContainerEndpoint {
         super(endpoint, context);
         this.endpoint = endpoint;
         this.context = context;
+    }
+
+    /** Whether all queues of a container are declared to end with their consumer, or as streams, whose entries stay. */
+    static boolean keepsNothing(@Nullable Object container, ApplicationContext context) {
+        if (!(PrivateFields.read(container, "queues") instanceof List<?> own) || own.isEmpty()) {
+            return false;
+        }
+        List<Queue> queues = own.stream().map(Queue.class::cast).toList();
+        List<Queue> declared = new ArrayList<>(queues);
+        context.getBeanProvider(Queue.class, false).forEach(declared::add);
+        context.getBeanProvider(Declarables.class, false)
+                .forEach(each -> declared.addAll(each.getDeclarablesByType(Queue.class)));
+        return declared.stream()
+                .filter(queue -> queue.isExclusive()
+                        || queue.isAutoDelete()
+                        || "stream".equals(queue.getArguments().get("x-queue-type")))
+                .map(Queue::getActualName)
+                .toList()
+                .containsAll(queues.stream().map(Queue::getActualName).toList());
     }
 
     /** The destination is an exchange. The binder shows the queues only in the endpoint's name. */

@@ -11,12 +11,13 @@ import org.springframework.integration.support.management.MessageSourceManagemen
 
 /** Refuses the adapters of Spring Integration that lose messages at a hand-over in a way that no guard can prevent. */
 final class UnsafeAdapters {
-    private static final String POLLERS = "lease-spring-boot-starter/docs/pollers.md";
+    static final String POLLERS = "lease-spring-boot-starter/docs/pollers.md";
     private static final String RECIPES = "lease-spring-boot-starter/docs/streams.md";
 
     private UnsafeAdapters() {}
 
     static void check(AbstractEndpoint adapter, SetupProblems problems) {
+        checkFields(adapter instanceof SourcePollingChannelAdapter poller ? InboundEndpoint.sourceOf(poller) : adapter);
         String subject = "The adapter '" + adapter.getBeanName() + "' can't follow a lease. ";
         Object limited = adapter instanceof SourcePollingChannelAdapter poller && poller.getMaxMessagesPerPoll() > 0
                 ? InboundEndpoint.sourceOf(poller)
@@ -55,6 +56,16 @@ final class UnsafeAdapters {
                     "Use the Debezium stream in " + RECIPES
                             + ". It doesn't read the adapter's offsets, so it begins with a"
                             + " snapshot, which repeats the rows."));
+        }
+    }
+
+    private static void checkFields(Object source) {
+        PrivateFields.check(source);
+        // The cache is new in Spring Integration 7, as is this package.
+        if (PrivateFields.read(source, "fileSource") instanceof Object local
+                && InboundEndpoint.isFrom(local, "file.inbound")
+                && PrivateFields.read(source, "synchronizer") instanceof Object synchronizer) {
+            PrivateFields.require(synchronizer.getClass(), "fetchCache");
         }
     }
 

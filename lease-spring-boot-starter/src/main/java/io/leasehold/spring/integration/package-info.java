@@ -5,9 +5,6 @@
  * <p>A refused message bypasses error channels and goes back to its source. An adapter that sends to a reactive channel
  * has no guard. Messages that wait in a channel of the application are not counted.
  *
- * <p>{@code lease.listeners=*} includes a TCP adapter in client mode and a WebSocket client, unless an outbound adapter
- * or another bean uses the same connection.
- *
  * <p>A RabbitMQ adapter or binding goes on with its prefetched messages for five seconds of a hand-over, and then
  * returns the rest. At a shutdown, its running messages get only {@code spring.lifecycle.timeout-per-shutdown-phase}.
  * For this, an adapter's container must be injected as a bean, or belong to the same flow. A binding's container must

@@ -20,7 +20,10 @@ final class JmsAcknowledgements {
 
     /** Refuses a container that acknowledges too early. Ignores any other object. */
     static void check(String listener, Object candidate, SetupProblems problems) {
-        if (candidate instanceof AbstractMessageListenerContainer container && acknowledgesEarly(container)) {
+        if (candidate instanceof AbstractMessageListenerContainer container
+                && !container.isSessionTransacted()
+                && keepsMessages(container)
+                && Boolean.TRUE.equals(problems.attempt(() -> acknowledgesEarly(container)))) {
             problems.add(
                     new LeaseConfigurationException(
                             "The listener '" + listener
@@ -33,21 +36,12 @@ final class JmsAcknowledgements {
 
     /** A transaction of JTA or JMS includes the session. A database's transaction commits after the acknowledgement. */
     private static boolean acknowledgesEarly(AbstractMessageListenerContainer container) {
+        PrivateFields.check(container);
         Object manager = PrivateFields.read(container, "transactionManager");
-        if (manager == null) {
-            return acknowledgesOnReceipt(container);
-        }
-        return manager instanceof ResourceTransactionManager
-                && !(manager instanceof JmsTransactionManager)
-                && !container.isSessionTransacted()
-                && keepsMessages(container);
-    }
-
-    private static boolean acknowledgesOnReceipt(AbstractMessageListenerContainer container) {
         int mode = container.getSessionAcknowledgeMode();
-        return (mode == Session.AUTO_ACKNOWLEDGE || mode == Session.DUPS_OK_ACKNOWLEDGE)
-                && !container.isSessionTransacted()
-                && keepsMessages(container);
+        return manager == null
+                ? mode == Session.AUTO_ACKNOWLEDGE || mode == Session.DUPS_OK_ACKNOWLEDGE
+                : manager instanceof ResourceTransactionManager && !(manager instanceof JmsTransactionManager);
     }
 
     private static boolean keepsMessages(AbstractMessageListenerContainer container) {

@@ -1,5 +1,9 @@
 package io.leasehold.spring.pubsub;
 
+import com.google.cloud.pubsub.v1.Subscriber;
+import org.slf4j.LoggerFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.core.NativeDetector;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.pubsub.internal.Subscription;
@@ -73,6 +77,10 @@ final class KeyOrder {
             ordered = StackWalker.getInstance()
                     .walk(frames ->
                             frames.anyMatch(frame -> frame.getClassName().startsWith(SEQUENTIAL)));
+            if (!NativeDetector.inNativeImage() && !ClassUtils.isPresent(SEQUENTIAL, Subscriber.class.getClassLoader())) {
+                LoggerFactory.getLogger(KeyOrder.class)
+                        .warn("With this version of Google's client, a failed message can be overtaken despite its ordering key");
+            }
         }
     }
 

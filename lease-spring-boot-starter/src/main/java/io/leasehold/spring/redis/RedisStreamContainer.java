@@ -1,5 +1,8 @@
 package io.leasehold.spring.redis;
 
+import org.springframework.data.redis.stream.StreamMessageListenerContainer.ConsumerStreamReadRequest;
+import java.util.List;
+import io.leasehold.spring.internal.listener.AcceptedLoss;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
@@ -28,11 +31,12 @@ import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
 
 /** A container of Redis streams with the guard in front of its subscriptions. */
-final class RedisStreamContainer extends ListenerContainer implements ListenerOwner {
+final class RedisStreamContainer extends ListenerContainer implements SetupCheck, ListenerOwner {
     private static final Logger LOG = LoggerFactory.getLogger(RedisStreamContainer.class);
 
     private final GuardedStreamMessageListenerContainer<?, ?> container;
     private final LeaseRuntime runtime;
+    private final AcceptedLoss loss;
     private final Collection<RedisConnectionFactory> factories;
     private final AtomicBoolean warned = new AtomicBoolean();
 
@@ -40,10 +44,12 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
             String name,
             GuardedStreamMessageListenerContainer<?, ?> container,
             LeaseRuntime runtime,
+ AcceptedLoss loss,
             Collection<RedisConnectionFactory> factories) {
         super(name, container);
         this.container = container;
         this.runtime = runtime;
+        this.loss = loss;
         this.factories = factories;
     }
 
@@ -51,10 +57,29 @@ final class RedisStreamContainer extends ListenerContainer implements ListenerOw
             String name,
             StreamMessageListenerContainer<?, ?> container,
             LeaseRuntime runtime,
+ AcceptedLoss loss,
             Collection<RedisConnectionFactory> factories) {
         return container instanceof GuardedStreamMessageListenerContainer<?, ?> guarded
-                ? new RedisStreamContainer(name, guarded, runtime, factories)
+                ? new RedisStreamContainer(name, guarded, runtime, loss, factories)
                 : new Unguarded(name, container);
+    }
+
+    @Override
+    public void check(SetupProblems problems) {
+        container.checkRequests(request -> {
+            if (request instanceof ConsumerStreamReadRequest<?> ofGroup) {
+                problems.collect(() -> PrivateFields.check(container.delegate()));
+                if (ofGroup.isAutoAcknowledge()) {
+                    loss.refuse(
+                            List.of(name()),
+                            "The Redis Streams container '" + name() + "' follows a lease, and acknowledges entries when"
+                                    + " it reads them. A crash, or a hand-over while Redis is unreachable, loses them.",
+                            "Acknowledge each entry after the listener has handled it, and subscribe with receive() or"
+                                    + " autoAcknowledge(false). Failed entries then stay pending until you claim them.",
+                            problems);
+                }
+            }
+        });
     }
 
     @Override

@@ -11,6 +11,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 
 /** The listener of a subscription, and the error that has ended the subscription. Thread-safe. */
 final class StreamSubscriber {
+    private final StreamReadRequest<?> request;
     private final Object listener;
     private final @Nullable GroupReader reader;
     private final FailedReads failedReads = new FailedReads();
@@ -20,10 +21,15 @@ final class StreamSubscriber {
     private volatile boolean endedByTimeout;
 
     /** @param guard returns null unless the container runs and follows a lease */
-    StreamSubscriber(Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
+    StreamSubscriber(StreamReadRequest<?> request, Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
+        this.request = request;
         this.reader = reader;
         this.listener = listener;
         this.guard = guard;
+    }
+
+    StreamReadRequest<?> request() {
+        return request;
     }
 
     Object listener() {

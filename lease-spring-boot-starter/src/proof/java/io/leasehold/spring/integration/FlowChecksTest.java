@@ -9,6 +9,11 @@ import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
+import org.springframework.integration.amqp.inbound.AmqpInboundGateway;
+import org.springframework.amqp.core.QueueBuilder;
+import org.springframework.amqp.core.Declarables;
+import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.Async;
 import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberOperations;
 import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
@@ -153,15 +158,25 @@ class FlowChecksTest {
     }
 
     @Test
-    void aSideBranchAndAPersistentQueueAreAccepted() {
+    void aPersistentQueueAndASynchronousBranchAreAccepted() {
         MessageChannel persistent = new QueueChannel(new MessageGroupQueue(mock(ChannelMessageStore.class), "orders"));
 
         assertAccepted(with(subscription("orders"), persistent, Activator.class));
         RedisList<Message<?>> list = mock();
         assertAccepted(with(subscription("orders"), new QueueChannel(list), Activator.class));
-        assertAccepted(with(subscription("orders"), new PublishSubscribeChannel(), Activator.class)
-                .withBean(SideBranch.class));
-        assertAccepted(with(subscription("orders"), new DirectChannel(), FlowWithSideBranch.class));
+        assertAccepted(with(subscription("orders"), new PublishSubscribeChannel(), Activator.class));
+    }
+
+    @Test
+    void aChannelInMemoryIsRefusedWhateverItsConsumerAndItsSourcesNameAre() {
+        assertRefused(with(subscription("orders"), new DirectChannel(), FlowWithSideBranch.class), "wait in memory");
+        assertRefused(
+                with(queue("orders-tenant-104233", AcknowledgeMode.AUTO), new QueueChannel(), Activator.class),
+                IN_MEMORY);
+        assertRefused(
+                with(subscription("orders"), new QueueChannel(), Plain.class).withPropertyValues("lease.listeners=*"),
+                IN_MEMORY);
+        assertAccepted(with(subscription("orders"), new QueueChannel(), Plain.class));
     }
 
     @Test
@@ -171,8 +186,62 @@ class FlowChecksTest {
 
         assertAccepted(with(manual, new QueueChannel(), Activator.class));
         assertAccepted(with(queue("orders", AcknowledgeMode.MANUAL), new QueueChannel(), Activator.class));
-        assertAccepted(with(new MessageProducerSupport() {}, new QueueChannel(), Acknowledging.class));
-        assertAccepted(with(queue("spring.gen-a", AcknowledgeMode.AUTO), new QueueChannel(), Activator.class));
+        assertAccepted(with(queue("news", AcknowledgeMode.AUTO), new QueueChannel(), Activator.class)
+                .withBean(Declarables.class, () -> new Declarables(QueueBuilder.nonDurable("news").autoDelete().build())));
+    }
+
+    @Test
+    void aGatewayMayWaitForAChannelInMemory() {
+        var container = new SimpleMessageListenerContainer(mock(ConnectionFactory.class));
+        container.setQueueNames("orders");
+        var gateway = new AmqpInboundGateway(container);
+        gateway.setRequestChannelName("input");
+
+        assertAccepted(runner.withBean("source", AmqpInboundGateway.class, () -> gateway)
+                .withBean("input", QueueChannel.class)
+                .withBean(Activator.class));
+    }
+
+    @Test
+    void aChannelInMemoryIsRefusedBehindAQueryOnlyIfThatTakesItsRows() {
+        assertAccepted(queuing(""));
+        assertRefused(queuing("delete from orders"), "The messages of 'flow' wait in memory");
+    }
+
+    private ApplicationContextRunner queuing(String update) {
+        return polling(update).withBean("input", QueueChannel.class).withPropertyValues("lease.listeners=*");
+    }
+
+    @Test
+    void anAsyncHandlerIsRefusedUnlessItAcknowledgesOrRunsInPlace() {
+        assertRefused(async(AcknowledgeMode.AUTO).withBean(Asynchronous.class), "for the @Async method");
+        assertAccepted(async(AcknowledgeMode.MANUAL).withBean(Asynchronous.class));
+        assertAccepted(async(AcknowledgeMode.AUTO));
+        assertAccepted(async(AcknowledgeMode.AUTO).withBean(Asynchronous.class).withPropertyValues("lease.accept-loss=source"));
+    }
+
+    private ApplicationContextRunner async(AcknowledgeMode mode) {
+        return with(queue("orders", mode), new DirectChannel(), AsyncActivator.class);
+    }
+
+    @Test
+    void aLossIsAcceptedOnlyForTheNamedSource() {
+        assertAccepted(queuing("delete from orders").withPropertyValues("lease.accept-loss=flow"));
+        assertAccepted(with(subscription("orders"), new QueueChannel(), Activator.class)
+                .withPropertyValues("lease.accept-loss[0]=source"));
+        assertRefused(
+                with(subscription("orders"), new QueueChannel(), Activator.class)
+                        .withPropertyValues("lease.accept-loss=input"),
+                "add 'source' to lease.accept-loss");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sorce", "*", "role:orders"})
+    void anAcceptedLossOfNoSourceIsRefused(String name) {
+        assertRefused(
+                with(subscription("orders"), new DirectChannel(), Activator.class)
+                        .withPropertyValues("lease.accept-loss=" + name),
+                "names '" + name + "', but no source has that name. These listeners follow a lease: [source]");
     }
 
     @ParameterizedTest
@@ -205,10 +274,8 @@ class FlowChecksTest {
     }
 
     @Test
-    void aPollerThatOnlyReadsOrTicksIsAccepted() {
-        assertAccepted(polling(""));
+    void aPollerThatCallsASkippedMethodIsAccepted() {
         assertAccepted(runner.withBean(Ticking.class));
-        assertAccepted(runner.withBean(Purging.class).withBean(PassingTheTime.class));
     }
 
     private ApplicationContextRunner polling(String update) {
@@ -224,8 +291,8 @@ class FlowChecksTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"orders, true", "news-0b9f6f0e-1c1e-4f43-a1d0-5b8f0c0e7a11, false"})
-    void aStandbyReturnsASharedMessageWhoseCallWasNotFoundAtStartup(String subscription, boolean shared) {
+    @ValueSource(strings = {"orders", "news-0b9f6f0e-1c1e-4f43-a1d0-5b8f0c0e7a11"})
+    void aStandbyReturnsAMessageWhoseCallWasNotFoundAtStartup(String subscription) {
         try (LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null)) {
             other.start();
             await().until(other::isHeld);
@@ -240,8 +307,8 @@ class FlowChecksTest {
                 verify(pubSub).subscribeAndConvert(any(), receiver.capture(), any());
                 receiver.getValue().accept(message);
 
-                var unusedNack = verify(message, times(shared ? 1 : 0)).nack();
-                var unusedAck = verify(message, times(shared ? 0 : 1)).ack();
+                var unusedNack = verify(message, times(1)).nack();
+                var unusedAck = verify(message, times(0)).ack();
             });
         }
     }
@@ -260,13 +327,19 @@ class FlowChecksTest {
         public void store(String order) {}
     }
 
-    static class Acknowledging {
+    static class Plain {
+        @ServiceActivator(inputChannel = "input")
+        public void store(String order) {}
+    }
+
+    @EnableAsync
+    static class Asynchronous {}
+
+    static class AsyncActivator {
+        @Async
         @LeaderOnly
         @ServiceActivator(inputChannel = "input")
-        public void store(Message<?> order) {
-            Objects.requireNonNull(StaticMessageHeaderAccessor.getAcknowledgment(order))
-                    .acknowledge();
-        }
+        public void store(String order) {}
     }
 
     record CallingActivator(LeaderOnlyService service) {
@@ -316,16 +389,6 @@ class FlowChecksTest {
         }
     }
 
-    static class SideBranch {
-        @Bean
-        IntegrationFlow audit() {
-            return IntegrationFlow.from("input")
-                    .channel(new QueueChannel())
-                    .handle(message -> {})
-                    .get();
-        }
-    }
-
     static class FlowWithSideBranch {
         @Bean
         @LeaderOnly
@@ -354,20 +417,6 @@ class FlowChecksTest {
         IntegrationFlow flow(LeaderOnlyService service) {
             return IntegrationFlow.fromSupplier(() -> "tick")
                     .handle(message -> service.refresh())
-                    .get();
-        }
-    }
-
-    static class Purging {
-        @LeaderOnly
-        public void purge(Instant before) {}
-    }
-
-    static class PassingTheTime {
-        @Bean
-        IntegrationFlow flow(Purging service) {
-            return IntegrationFlow.fromSupplier(Instant::now)
-                    .handle(message -> service.purge((Instant) message.getPayload()))
                     .get();
         }
     }

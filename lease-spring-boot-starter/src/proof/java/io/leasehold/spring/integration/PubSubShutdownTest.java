@@ -3,6 +3,7 @@ package io.leasehold.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.leasehold.spring.LeaderOnly.OnStandby;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.support.AcknowledgeablePubsubMessage;
 import io.leasehold.Briefly;
@@ -37,7 +38,7 @@ class PubSubShutdownTest {
     private final CompletableFuture<Boolean> executorsStopped = new CompletableFuture<>();
 
     static class Jobs {
-        @LeaderOnly
+        @LeaderOnly(onStandby = OnStandby.SKIP)
         void run(Runnable job) {
             job.run();
         }

@@ -88,7 +88,8 @@ class RefusedSourcesTest {
                             }
                         })
                         .handle(message -> {}, consumer -> consumer.role("handlers"))
-                        .get()),
+                        .get())
+                        .andThen(context -> TestPropertyValues.of("lease.accept-loss=role:" + role).applyTo(context)),
                 "*");
     }
 

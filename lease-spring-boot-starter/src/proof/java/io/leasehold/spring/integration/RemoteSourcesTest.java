@@ -351,11 +351,11 @@ class RemoteSourcesTest {
     void aStreamedFileIsMarkedForAllInstancesOnlyByASharedFilter() throws IOException {
         startSftp();
         var source = new SftpStreamingMessageSource(new SftpRemoteFileTemplate(sessions()));
-        assertThat(FlowSources.hasSharedFilter(source)).isFalse();
+        assertThat(SourceSettings.onlyReads(source)).isTrue();
 
         source.setFilter(sharedFilter());
 
-        assertThat(FlowSources.hasSharedFilter(source)).isTrue();
+        assertThat(SourceSettings.onlyReads(source)).isFalse();
     }
 
     /** The SFTP client fails if it is interrupted. */

@@ -7,6 +7,7 @@ import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
@@ -44,9 +45,11 @@ import org.springframework.web.socket.WebSocketHttpHeaders;
 import org.springframework.web.socket.WebSocketSession;
 import org.springframework.web.socket.client.WebSocketClient;
 
-/** Which TCP and WebSocket adapters {@code lease.listeners=*} selects. */
+/** TCP and WebSocket clients follow a lease only by name. */
 @NullMarked
 class SocketClientsTest {
+    private static final String REFUSAL = "doesn't say whether the socket client 'orders' runs only on the leader";
+
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final LeaseStore store = MemoryStores.lease();
 
@@ -84,6 +87,10 @@ class SocketClientsTest {
         return replica.context().getBean(MessageProducerSupport.class).isRunning();
     }
 
+    private static Consumer<GenericApplicationContext> naming(String listeners) {
+        return context -> TestPropertyValues.of("lease.listeners=" + listeners).applyTo(context);
+    }
+
     private boolean runsOnAStandby(Consumer<GenericApplicationContext> flow) {
         try (Replica standby = Replica.start(
                 store,
@@ -102,9 +109,9 @@ class SocketClientsTest {
 
     @Test
     void onlyTheLeaderConnectsATcpClient() throws IOException {
-        try (Replica first = Replica.start(store, tcp(connections(), true));
+        try (Replica first = Replica.start(store, tcp(connections(), true).andThen(naming("orders")));
                 Socket _ = acceptAndSend("first");
-                Replica second = Replica.start(store, tcp(connections(), true))) {
+                Replica second = Replica.start(store, tcp(connections(), true).andThen(naming("orders")))) {
             assertThat(runs(second)).isFalse();
 
             first.lease().stepDown();
@@ -123,63 +130,34 @@ class SocketClientsTest {
         assertThat(runsOnAStandby(tcp(listening, false))).isTrue();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void everyInstanceReadsTheRepliesToItsOwnTcpRequests(boolean clientMode) {
+    @Test
+    void everyInstanceReadsTheRepliesToItsOwnTcpRequests() {
         TcpNetClientConnectionFactory connections = connections();
         var requests = new TcpSendingMessageHandler();
         requests.setConnectionFactory(connections);
 
-        assertThat(runsOnAStandby(tcp(connections, clientMode).andThen(sending(requests))))
+        assertThat(runsOnAStandby(tcp(connections, false).andThen(sending(requests))))
                 .isTrue();
-    }
-
-    static class ReadingConfiguration {
-        @Bean
-        IntegrationFlow orders(AbstractClientConnectionFactory connections) {
-            return IntegrationFlow.from(Tcp.inboundAdapter(connections).clientMode(true))
-                    .handle(message -> {})
-                    .get();
-        }
-    }
-
-    record OwnSender(AbstractClientConnectionFactory connections) {}
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aTcpClientRunsOnAStandbyOnlyIfAnotherBeanHasItsConnection(boolean sends) {
-        assertThat(runsOnAStandby(context -> {
-                    context.registerBean(Flows.Integration.class);
-                    context.registerBean(ReadingConfiguration.class);
-                    context.registerBean(AbstractClientConnectionFactory.class, this::connections);
-                    if (sends) {
-                        context.registerBean(OwnSender.class);
-                    }
-                }))
-                .isEqualTo(sends);
     }
 
     @Test
-    void aSenderWithoutAnEndpointKeepsATcpClientOnEveryInstance() {
-        TcpNetClientConnectionFactory connections = connections();
-        var requests = new TcpSendingMessageHandler();
-        requests.setConnectionFactory(connections);
-
-        assertThat(runsOnAStandby(tcp(connections, true)
-                        .andThen(context -> context.registerBean(TcpSendingMessageHandler.class, () -> requests))))
-                .isTrue();
+    void theWildcardBesideATcpClientIsRefusedUntilTheListenersAreNamed() {
+        assertThatThrownBy(() -> runsOnAStandby(tcp(connections(), true))).hasStackTraceContaining(REFUSAL);
+        assertThat(runsOnAStandby(tcp(connections(), true).andThen(naming("")))).isTrue();
+        assertThat(runsOnAStandby(tcp(connections(), true).andThen(naming("*,orders")))).isFalse();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aWebSocketClientRunsOnAStandbyOnlyIfTheApplicationSendsOnIt(boolean sends) {
+    @Test
+    void theWildcardBesideAWebSocketClientIsRefusedUntilTheListenersAreNamed() {
+        assertThatThrownBy(() -> runsOnAStandby(webSocket())).hasStackTraceContaining(REFUSAL);
+        assertThat(runsOnAStandby(webSocket().andThen(naming("")))).isTrue();
+        assertThat(runsOnAStandby(webSocket().andThen(naming("orders")))).isFalse();
+    }
+
+    private Consumer<GenericApplicationContext> webSocket() {
         WebSocketClient client = mock(WebSocketClient.class);
         when(client.execute(any(), any(WebSocketHttpHeaders.class), any(URI.class)))
                 .thenReturn(CompletableFuture.completedFuture(mock(WebSocketSession.class)));
-        var container = new ClientWebSocketContainer(client, "ws://feed.invalid");
-        Consumer<GenericApplicationContext> flow = reading(new WebSocketInboundChannelAdapter(container));
-
-        assertThat(runsOnAStandby(sends ? flow.andThen(sending(new WebSocketOutboundMessageHandler(container))) : flow))
-                .isEqualTo(sends);
+        return reading(new WebSocketInboundChannelAdapter(new ClientWebSocketContainer(client, "ws://feed.invalid")));
     }
 }

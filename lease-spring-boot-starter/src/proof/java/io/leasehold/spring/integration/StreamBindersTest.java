@@ -122,7 +122,7 @@ class StreamBindersTest {
         String none = "spring.cloud.stream.rabbit.bindings.orders-in-0.consumer.acknowledge-mode=none";
 
         assertThatThrownBy(() -> start("rabbit", 1, none).close()).hasStackTraceContaining("acknowledge mode NONE");
-        start("rabbit", 1, none, "spring.cloud.stream.bindings.orders-in-0.group=")
+        start("rabbit", 1, none, "spring.cloud.stream.bindings.orders-in-0.group=", "lease.accept-loss=orders-in-0")
                 .close();
     }
 

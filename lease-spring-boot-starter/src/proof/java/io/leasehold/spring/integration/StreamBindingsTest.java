@@ -9,6 +9,8 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import io.leasehold.memory.MemoryStores;
@@ -34,8 +36,9 @@ import org.springframework.util.StringUtils;
 import reactor.core.publisher.Flux;
 
 /** What holds for bindings with every binder. */
-@ExtendWith(OutputCaptureExtension.class)
 class StreamBindingsTest {
+    private static final String FLUX = "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.";
+
     @AutoClose
     private final PubSubServer server = new PubSubServer();
 
@@ -107,24 +110,36 @@ class StreamBindingsTest {
         }
     }
 
-    @Test
-    void aReactiveFunctionAndAMissingGroupAreReported(CapturedOutput output) {
-        try (MessagingInstance leader = start(
-                Supplying.class,
-                "spring.cloud.function.definition=flux",
-                "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.auto-create-resources=false",
-                "spring.cloud.stream.gcp.pubsub.bindings.flux-in-0.consumer.subscription-name=orders")) {
+    /** The binding has a subscription's name instead of a group. */
+    @ParameterizedTest
+    @ValueSource(strings = {"lease.accept-loss=flux-in-0", FLUX + "ack-mode=manual"})
+    void aReactiveFunctionIsRefusedUnlessItAcknowledgesOrItsLossIsAccepted(String remedy) {
+        String[] reactive = {
+            "spring.cloud.function.definition=flux", FLUX + "auto-create-resources=false", FLUX + "subscription-name=orders"
+        };
+
+        assertThatThrownBy(() -> start(Supplying.class, reactive).close())
+                .hasStackTraceContaining("The messages of 'flux-in-0' go to a reactive function");
+        try (MessagingInstance _ = start(Supplying.class, StringUtils.addStringToArray(reactive, remedy))) {
             await().until(() -> server.openStreams() == 1);
-            assertThat(output).contains("Its function is reactive", "Set spring.cloud.stream.bindings.flux-in-0.group");
         }
     }
 
     @Test
-    void aBindingOnEveryInstanceThatCallsALeaderOnlyMethodIsRefusedIfItIsShared() {
+    void aBindingWithoutAGroupIsRefusedUnlessItsLossIsAccepted() {
+        String anonymous = "spring.cloud.stream.bindings.orders-in-0.group=";
+
+        assertThatThrownBy(() -> start(Supplying.class, anonymous).close())
+                .hasStackTraceContaining("Set spring.cloud.stream.bindings.orders-in-0.group");
+        assertThat(server.requestedStreams()).isZero();
+        start(Supplying.class, anonymous, "lease.accept-loss=orders-in-0").close();
+    }
+
+    @Test
+    void aBindingOnEveryInstanceThatCallsALeaderOnlyMethodIsRefused() {
         List<Class<?>> beans = List.of(Calling.class, MessagingBeans.StreamFunction.class);
         String function = "spring.cloud.function.definition=calling";
-        String consumer = "spring.cloud.stream.gcp.pubsub.bindings.calling-in-0.consumer.";
-        String existing = consumer + "auto-create-resources=false";
+        String existing = "spring.cloud.stream.gcp.pubsub.bindings.calling-in-0.consumer.auto-create-resources=false";
 
         assertThatThrownBy(() -> MessagingInstance.onPubSub(
                         server.address(),
@@ -134,12 +149,6 @@ class StreamBindingsTest {
                         existing,
                         "spring.cloud.stream.bindings.calling-in-0.group=shop"))
                 .hasStackTraceContaining("The source 'calling-in-0' runs on every instance");
-        try (MessagingInstance anonymous = MessagingInstance.onPubSub(
-                server.address(), MemoryStores.lease(), beans, function, existing, consumer + "ack-mode=manual")) {
-            Bindings bindings = anonymous.replica().context().getBean(Bindings.class);
-            assertThat(bindings.acknowledgesManually("calling-in-0")).isTrue();
-            assertThat(bindings.acknowledgesManually("orders-in-0")).isFalse();
-        }
     }
 
     @Import(LeaderOnlyService.class)

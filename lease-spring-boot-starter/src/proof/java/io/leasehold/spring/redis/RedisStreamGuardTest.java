@@ -3,6 +3,8 @@ package io.leasehold.spring.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.springframework.boot.test.util.TestPropertyValues;
 import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.redis.RedisServer;
@@ -115,6 +117,26 @@ class RedisStreamGuardTest {
         }
     }
 
+    @Test
+    void automaticAcknowledgementIsRefusedOnlyInAContainerThatFollowsALease() {
+        SERVER.command("XGROUP", "CREATE", "orders", "group", "$", "MKSTREAM");
+
+        assertThatThrownBy(() -> startStream(true, "lease.listeners=orders").close())
+                .hasStackTraceContaining("acknowledges entries when it reads them")
+                .hasStackTraceContaining("add 'orders' to lease.accept-loss");
+        startStream(true, "lease.listeners=").close();
+    }
+
+    @Test
+    void automaticAcknowledgementIsRefusedAfterTheStartToo() {
+        SERVER.command("XGROUP", "CREATE", "orders", "group", "$", "MKSTREAM");
+        try (Replica replica = startStream(false)) {
+            Subscriber late = new Subscriber((GenericApplicationContext) replica.context(), true, handled);
+
+            assertThatThrownBy(late::afterSingletonsInstantiated).hasMessageContaining("lease.accept-loss");
+        }
+    }
+
     /** A message that comes earlier may be refused, and is lost to a subscription that acknowledges by itself. */
     private static void awaitStarted(Replica replica) {
         await().until(() -> replica.listeners().stage() == Stage.STARTED);
@@ -122,7 +144,12 @@ class RedisStreamGuardTest {
 
     /** A guarded container, which another bean subscribes with. */
     private Replica startStream(boolean automatic) {
+        return startStream(automatic, automatic ? "lease.accept-loss=orders" : "lease.accept-loss=");
+    }
+
+    private Replica startStream(boolean automatic, String property) {
         return Replica.start(store, context -> {
+            TestPropertyValues.of(property).applyTo(context);
             connect(context);
             context.registerBean(
                     "orders",

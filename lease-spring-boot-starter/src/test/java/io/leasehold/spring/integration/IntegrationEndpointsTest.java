@@ -292,7 +292,7 @@ class IntegrationEndpointsTest {
                 .withConfiguration(StarterAutoConfigurations.all())
                 .withConfiguration(AutoConfigurations.of(IntegrationAutoConfiguration.class))
                 .withPropertyValues(Replica.properties())
-                .withPropertyValues("lease.listeners=role:orders")
+                .withPropertyValues("lease.listeners=role:orders", "lease.accept-loss=role:orders")
                 .withBean(LeaseStore.class, () -> store)
                 .withBean("input", QueueChannel.class)
                 .withBean(AnnotatedSource.class)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.springframework.integration.channel.FluxMessageChannel;
 import io.leasehold.LeaderLease;
 import io.leasehold.NotHolderException;
 import io.leasehold.memory.MemoryStores;
@@ -216,9 +217,9 @@ class IntegrationSourcesTest {
     }
 
     @Test
-    void aChannelThatChangesThreadsIsReported(CapturedOutput output) {
+    void aReactiveChannelIsReported(CapturedOutput output) {
         feed.setOutputChannelName("queue");
-        runner().withBean("queue", QueueChannel.class)
+        runner().withBean("queue", FluxMessageChannel.class)
                 .withPropertyValues("lease.listeners=feed")
                 .run(context -> assertThat(output).contains("Its messages change threads in bean 'queue'"));
     }

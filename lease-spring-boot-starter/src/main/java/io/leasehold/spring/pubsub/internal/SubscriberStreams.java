@@ -1,5 +1,7 @@
 package io.leasehold.spring.pubsub.internal;
 
+import org.springframework.core.NativeDetector;
+import io.leasehold.spring.internal.setup.PrivateFields;
 import com.google.api.core.ApiService;
 import com.google.cloud.pubsub.v1.Subscriber;
 import com.google.cloud.spring.pubsub.core.PubSubConfiguration;
@@ -25,8 +27,6 @@ import org.springframework.util.ReflectionUtils;
 final class SubscriberStreams {
     static final SubscriberStreams OF_CLIENT = new SubscriberStreams("streamingSubscriberConnections");
 
-    private static final Logger LOG = LoggerFactory.getLogger(SubscriberStreams.class);
-
     private final @Nullable Field field;
 
     SubscriberStreams(String fieldName) {
@@ -38,13 +38,13 @@ final class SubscriberStreams {
         this.field = usable ? found : null;
     }
 
+    /** Throws if a stop could dead-letter unhandled messages. */
     void warnIfUnavailable(String listener, Environment environment) {
-        if (field == null && hasSeveral(environment)) {
-            LOG.warn(
-                    "Listener {} can't close several streams at once with this version of Google's client."
-                            + " With a parallel-pull-count above 1, a hand-over, a pause or a shutdown can dead-letter"
-                            + " unhandled messages. Set that property to 1 for the listener's subscription",
-                    listener);
+        if (field == null && !NativeDetector.inNativeImage() && hasSeveral(environment)) {
+            throw PrivateFields.untested(
+                    Subscriber.class,
+                    "the list of its streams, for the listener '" + listener + "'",
+                    " Or set each parallel-pull-count to 1.");
         }
     }
 

@@ -2,6 +2,8 @@ package io.leasehold.spring.pubsub.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,15 +15,12 @@ import org.springframework.mock.env.MockEnvironment;
 
 /** {@code .ci/test-boot-versions} also runs this class, so it uses no other test code. */
 @NullMarked
-@ExtendWith(OutputCaptureExtension.class)
 class SubscriberStreamsTest {
-    private static final String WARNING = "Listener orders can't close several streams at once";
-
     @Test
-    void theClientHasTheListOfStreams(CapturedOutput output) {
-        SubscriberStreams.OF_CLIENT.warnIfUnavailable("orders", with("subscriber.parallel-pull-count", 2));
-
-        assertThat(output).as("Adapt SubscriberStreams").doesNotContain(WARNING);
+    void theClientHasTheListOfStreams() {
+        assertThatNoException()
+                .as("Adapt SubscriberStreams")
+                .isThrownBy(() -> SubscriberStreams.OF_CLIENT.warnIfUnavailable("orders", with("subscriber.parallel-pull-count", 2)));
     }
 
     /** The client's list {@code backgroundResources} has other elements. */
@@ -33,11 +32,14 @@ class SubscriberStreamsTest {
         "renamed, subscriber.parallel-pull-count, 1, false",
         "renamed, subscription.orders.executor-threads, 2, false"
     })
-    void withoutTheListOnlySeveralStreamsCauseAWarning(
-            String field, String property, int value, boolean warns, CapturedOutput output) {
-        new SubscriberStreams(field).warnIfUnavailable("orders", with(property, value));
+    void withoutTheListOnlySeveralStreamsAreRefused(String field, String property, int value, boolean refused) {
+        Throwable refusal = catchThrowable(() -> new SubscriberStreams(field).warnIfUnavailable("orders", with(property, value)));
 
-        assertThat(output.getAll().contains(WARNING)).isEqualTo(warns);
+        if (refused) {
+            assertThat(refusal).hasMessageContainingAll("'orders'", "Spring Cloud GCP 7.4 to 8.0", "parallel-pull-count");
+        } else {
+            assertThat(refusal).isNull();
+        }
     }
 
     private static MockEnvironment with(String property, int value) {
