@@ -1,16 +1,16 @@
 package io.leasehold.spring.integration;
 
-import org.springframework.amqp.core.Declarables;
-import org.springframework.amqp.core.Queue;
-import java.util.ArrayList;
-import java.util.List;
-import io.leasehold.spring.internal.setup.PrivateFields;
 import io.leasehold.LeaderLease;
 import io.leasehold.spring.internal.listener.EndpointStop;
+import io.leasehold.spring.internal.setup.PrivateFields;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.amqp.core.Declarables;
+import org.springframework.amqp.core.Queue;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.messaging.Message;

@@ -54,7 +54,8 @@ record SourceCheck(HandlerTracer tracer, FlowSources sources, NamedListeners lis
         AbstractEndpoint endpoint = source.endpoint();
         if (endpoint == null && bindings.isAnonymous(name)) {
             refuse.accept(
-                    "The binding '" + name + "' follows a lease, but has no group, so a hand-over loses or repeats messages.",
+                    "The binding '" + name
+                            + "' follows a lease, but has no group, so a hand-over loses or repeats messages.",
                     "Set spring.cloud.stream.bindings." + name + ".group. On a running service, first follow "
                             + UnsafeAdapters.POLLERS + ", because a new group can repeat old messages.");
         }
@@ -103,7 +104,8 @@ record SourceCheck(HandlerTracer tracer, FlowSources sources, NamedListeners lis
                     "lease.listeners is \"*\", which doesn't say whether the socket client '" + name
                             + "' runs only on the leader.",
                     "Replace \"*\" with the listeners' names. The others are " + listeners.following() + ". Include '"
-                            + name + "' unless a standby sends on its connection, or every instance needs its messages.");
+                            + name
+                            + "' unless a standby sends on its connection, or every instance needs its messages.");
         }
     }
 }

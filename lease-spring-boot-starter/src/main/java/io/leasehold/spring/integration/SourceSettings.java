@@ -54,7 +54,9 @@ final class SourceSettings {
                 || (isFrom(source, "jdbc") && isUnset(source, "updateSql"))
                 || (isFrom(source, "mongodb") && isUnset(source, "updateExpression"))
                 || Boolean.FALSE.equals(read(source, "jpaExecutor.deleteAfterPoll"))
-                || (isFrom(source, "feed") && read(source, "metadataStore") instanceof Object store && isFrom(store, "metadata"));
+                || (isFrom(source, "feed")
+                        && read(source, "metadataStore") instanceof Object store
+                        && isFrom(store, "metadata"));
     }
 
     private static boolean isPlainTopic(@Nullable Object container) {

@@ -1,9 +1,6 @@
 package io.leasehold.spring.pubsub;
 
 import com.google.cloud.pubsub.v1.Subscriber;
-import org.slf4j.LoggerFactory;
-import org.springframework.util.ClassUtils;
-import org.springframework.core.NativeDetector;
 import com.google.pubsub.v1.PubsubMessage;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.pubsub.internal.Subscription;
@@ -16,6 +13,9 @@ import java.util.SequencedCollection;
 import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NativeDetector;
+import org.springframework.util.ClassUtils;
 
 /**
  * Keeps the order of an ordering key's messages after a failure, from one start of a listener to its stop. Google's client
@@ -77,9 +77,11 @@ final class KeyOrder {
             ordered = StackWalker.getInstance()
                     .walk(frames ->
                             frames.anyMatch(frame -> frame.getClassName().startsWith(SEQUENTIAL)));
-            if (!NativeDetector.inNativeImage() && !ClassUtils.isPresent(SEQUENTIAL, Subscriber.class.getClassLoader())) {
+            if (!NativeDetector.inNativeImage()
+                    && !ClassUtils.isPresent(SEQUENTIAL, Subscriber.class.getClassLoader())) {
                 LoggerFactory.getLogger(KeyOrder.class)
-                        .warn("With this version of Google's client, a failed message can be overtaken despite its ordering key");
+                        .warn(
+                                "With this version of Google's client, a failed message can be overtaken despite its ordering key");
             }
         }
     }

@@ -1,12 +1,10 @@
 package io.leasehold.spring.redis;
 
-import org.springframework.data.redis.stream.StreamMessageListenerContainer.ConsumerStreamReadRequest;
-import java.util.List;
-import io.leasehold.spring.internal.listener.AcceptedLoss;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.LeaseClock;
 import io.leasehold.spring.ListenerContainer;
 import io.leasehold.spring.internal.container.ContainerAdapter;
+import io.leasehold.spring.internal.listener.AcceptedLoss;
 import io.leasehold.spring.internal.listener.AdoptableContainer;
 import io.leasehold.spring.internal.listener.ListenerOwner;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
@@ -17,6 +15,7 @@ import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.MessageCounts;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -29,6 +28,7 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.stream.StreamListener;
 import org.springframework.data.redis.stream.StreamMessageListenerContainer;
+import org.springframework.data.redis.stream.StreamMessageListenerContainer.ConsumerStreamReadRequest;
 
 /** A container of Redis streams with the guard in front of its subscriptions. */
 final class RedisStreamContainer extends ListenerContainer implements SetupCheck, ListenerOwner {
@@ -44,7 +44,7 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
             String name,
             GuardedStreamMessageListenerContainer<?, ?> container,
             LeaseRuntime runtime,
- AcceptedLoss loss,
+            AcceptedLoss loss,
             Collection<RedisConnectionFactory> factories) {
         super(name, container);
         this.container = container;
@@ -57,7 +57,7 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
             String name,
             StreamMessageListenerContainer<?, ?> container,
             LeaseRuntime runtime,
- AcceptedLoss loss,
+            AcceptedLoss loss,
             Collection<RedisConnectionFactory> factories) {
         return container instanceof GuardedStreamMessageListenerContainer<?, ?> guarded
                 ? new RedisStreamContainer(name, guarded, runtime, loss, factories)
@@ -72,7 +72,8 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
                 if (ofGroup.isAutoAcknowledge()) {
                     loss.refuse(
                             List.of(name()),
-                            "The Redis Streams container '" + name() + "' follows a lease, and acknowledges entries when"
+                            "The Redis Streams container '" + name()
+                                    + "' follows a lease, and acknowledges entries when"
                                     + " it reads them. A crash, or a hand-over while Redis is unreachable, loses them.",
                             "Acknowledge each entry after the listener has handled it, and subscribe with receive() or"
                                     + " autoAcknowledge(false). Failed entries then stay pending until you claim them.",

@@ -21,7 +21,11 @@ final class StreamSubscriber {
     private volatile boolean endedByTimeout;
 
     /** @param guard returns null unless the container runs and follows a lease */
-    StreamSubscriber(StreamReadRequest<?> request, Object listener, @Nullable GroupReader reader, Supplier<@Nullable RedisStreamContainer> guard) {
+    StreamSubscriber(
+            StreamReadRequest<?> request,
+            Object listener,
+            @Nullable GroupReader reader,
+            Supplier<@Nullable RedisStreamContainer> guard) {
         this.request = request;
         this.reader = reader;
         this.listener = listener;

@@ -9,11 +9,6 @@ import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
-import org.springframework.integration.amqp.inbound.AmqpInboundGateway;
-import org.springframework.amqp.core.QueueBuilder;
-import org.springframework.amqp.core.Declarables;
-import org.springframework.scheduling.annotation.EnableAsync;
-import org.springframework.scheduling.annotation.Async;
 import com.google.cloud.spring.pubsub.core.subscriber.PubSubSubscriberOperations;
 import com.google.cloud.spring.pubsub.integration.AckMode;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
@@ -27,9 +22,7 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
-import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -44,14 +37,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.ArgumentCaptor;
 import org.springframework.amqp.core.AcknowledgeMode;
+import org.springframework.amqp.core.Declarables;
 import org.springframework.amqp.core.MessageListenerContainer;
+import org.springframework.amqp.core.QueueBuilder;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.support.collections.RedisList;
-import org.springframework.integration.StaticMessageHeaderAccessor;
 import org.springframework.integration.amqp.inbound.AmqpInboundChannelAdapter;
+import org.springframework.integration.amqp.inbound.AmqpInboundGateway;
 import org.springframework.integration.annotation.ServiceActivator;
 import org.springframework.integration.channel.DirectChannel;
 import org.springframework.integration.channel.ExecutorChannel;
@@ -75,6 +70,8 @@ import org.springframework.kafka.listener.KafkaMessageListenerContainer;
 import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.messaging.Message;
 import org.springframework.messaging.MessageChannel;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
 
 /** The flows that would lose messages between their source and a {@code @LeaderOnly} method, and their healthy neighbours. */
 @NullMarked
@@ -187,7 +184,10 @@ class FlowChecksTest {
         assertAccepted(with(manual, new QueueChannel(), Activator.class));
         assertAccepted(with(queue("orders", AcknowledgeMode.MANUAL), new QueueChannel(), Activator.class));
         assertAccepted(with(queue("news", AcknowledgeMode.AUTO), new QueueChannel(), Activator.class)
-                .withBean(Declarables.class, () -> new Declarables(QueueBuilder.nonDurable("news").autoDelete().build())));
+                .withBean(
+                        Declarables.class,
+                        () -> new Declarables(
+                                QueueBuilder.nonDurable("news").autoDelete().build())));
     }
 
     @Test
@@ -217,7 +217,9 @@ class FlowChecksTest {
         assertRefused(async(AcknowledgeMode.AUTO).withBean(Asynchronous.class), "for the @Async method");
         assertAccepted(async(AcknowledgeMode.MANUAL).withBean(Asynchronous.class));
         assertAccepted(async(AcknowledgeMode.AUTO));
-        assertAccepted(async(AcknowledgeMode.AUTO).withBean(Asynchronous.class).withPropertyValues("lease.accept-loss=source"));
+        assertAccepted(async(AcknowledgeMode.AUTO)
+                .withBean(Asynchronous.class)
+                .withPropertyValues("lease.accept-loss=source"));
     }
 
     private ApplicationContextRunner async(AcknowledgeMode mode) {

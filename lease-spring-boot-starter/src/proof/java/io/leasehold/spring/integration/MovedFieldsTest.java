@@ -2,8 +2,8 @@ package io.leasehold.spring.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.memory.MemoryStores;
+import io.leasehold.spring.redis.GuardedStreamMessageListenerContainer;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
@@ -20,7 +20,6 @@ import java.lang.classfile.instruction.FieldInstruction;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,8 +37,8 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.Pollers;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.file.dsl.Files;
-import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
 import org.springframework.integration.ip.dsl.Tcp;
+import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
 import org.springframework.integration.jdbc.inbound.JdbcPollingChannelAdapter;
 import org.springframework.integration.mail.inbound.ImapIdleChannelAdapter;
 import org.springframework.integration.mail.inbound.ImapMailReceiver;
@@ -51,8 +50,6 @@ import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.jms.connection.SingleConnectionFactory;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.messaging.support.GenericMessage;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Starts applications on libraries in which a private field has another name. No source is started. */
 @NullMarked
@@ -115,11 +112,13 @@ class MovedFieldsTest {
                 .localDirectory(new File("target"))
                 .getObject())),
         TABLE(() -> polling(new JdbcPollingChannelAdapter(new SimpleDriverDataSource(), "select 1"))),
-        IMAP_IDLE(() -> Flows.of(() -> IntegrationFlow.from(new ImapIdleChannelAdapter(new ImapMailReceiver("imap://mail.invalid")))
-                .nullChannel())),
-        SOCKET(() -> Flows.of(() -> IntegrationFlow.from(Tcp.inboundAdapter(new TcpNetClientConnectionFactory("feed.invalid", 1))
-                        .clientMode(true))
-                .nullChannel())),
+        IMAP_IDLE(() -> Flows.of(
+                () -> IntegrationFlow.from(new ImapIdleChannelAdapter(new ImapMailReceiver("imap://mail.invalid")))
+                        .nullChannel())),
+        SOCKET(() -> Flows.of(
+                () -> IntegrationFlow.from(Tcp.inboundAdapter(new TcpNetClientConnectionFactory("feed.invalid", 1))
+                                .clientMode(true))
+                        .nullChannel())),
         QUEUE(() -> Flows.of(() -> IntegrationFlow.from(new MessageProducerSupport() {})
                 .channel(new QueueChannel(new MessageGroupQueue(new SimpleMessageStore(), "orders")))
                 .get())),
@@ -198,7 +197,8 @@ class MovedFieldsTest {
             ClassLoader before = Thread.currentThread().getContextClassLoader();
             Thread.currentThread().setContextClassLoader(this);
             try {
-                Object copy = loadClass(SetUp.class.getName()).getField(setUp.name()).get(null);
+                Object copy =
+                        loadClass(SetUp.class.getName()).getField(setUp.name()).get(null);
                 return ((Supplier<List<String>>) copy).get();
             } finally {
                 Thread.currentThread().setContextClassLoader(before);
@@ -239,8 +239,11 @@ class MovedFieldsTest {
 
         private ClassTransform renaming(String path) {
             ClassTransform declaration = (builder, element) -> {
-                if (path.endsWith(type) && element instanceof FieldModel old && old.fieldName().equalsString(field)) {
-                    builder.withField(RENAMED, old.fieldTypeSymbol(), old.flags().flagsMask());
+                if (path.endsWith(type)
+                        && element instanceof FieldModel old
+                        && old.fieldName().equalsString(field)) {
+                    builder.withField(
+                            RENAMED, old.fieldTypeSymbol(), old.flags().flagsMask());
                 } else {
                     builder.with(element);
                 }

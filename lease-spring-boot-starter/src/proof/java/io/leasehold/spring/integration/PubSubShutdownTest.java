@@ -3,7 +3,6 @@ package io.leasehold.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.leasehold.spring.LeaderOnly.OnStandby;
 import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import com.google.cloud.spring.pubsub.support.AcknowledgeablePubsubMessage;
 import io.leasehold.Briefly;
@@ -11,6 +10,7 @@ import io.leasehold.LeaseStatus.Phase;
 import io.leasehold.internal.Workers;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderOnly.OnStandby;
 import io.leasehold.spring.internal.container.ContextLeases;
 import io.leasehold.spring.support.PhaseBeforeLease;
 import io.leasehold.spring.support.PubSubClient;

@@ -76,20 +76,21 @@ class RefusedSourcesTest {
             MessageSource<?> source, PollerSpec poller, String role, MessageChannel between) {
         standBy(
                 Flows.of(() -> IntegrationFlow.from(
-                                source,
-                                adapter -> adapter.id("orders.poller")
-                                        .poller(poller)
-                                        .role(role))
-                        .channel(between)
-                        .bridge(bridge -> {
-                            bridge.role("handlers");
-                            if (between instanceof QueueChannel) {
-                                bridge.poller(Pollers.fixedDelay(5));
-                            }
-                        })
-                        .handle(message -> {}, consumer -> consumer.role("handlers"))
-                        .get())
-                        .andThen(context -> TestPropertyValues.of("lease.accept-loss=role:" + role).applyTo(context)),
+                                        source,
+                                        adapter -> adapter.id("orders.poller")
+                                                .poller(poller)
+                                                .role(role))
+                                .channel(between)
+                                .bridge(bridge -> {
+                                    bridge.role("handlers");
+                                    if (between instanceof QueueChannel) {
+                                        bridge.poller(Pollers.fixedDelay(5));
+                                    }
+                                })
+                                .handle(message -> {}, consumer -> consumer.role("handlers"))
+                                .get())
+                        .andThen(context -> TestPropertyValues.of("lease.accept-loss=role:" + role)
+                                .applyTo(context)),
                 "*");
     }
 

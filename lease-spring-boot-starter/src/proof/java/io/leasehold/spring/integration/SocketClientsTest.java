@@ -2,12 +2,12 @@ package io.leasehold.spring.integration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
@@ -23,15 +23,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.endpoint.MessageProducerSupport;
-import org.springframework.integration.ip.dsl.Tcp;
-import org.springframework.integration.ip.tcp.connection.AbstractClientConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.AbstractConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.TcpNetServerConnectionFactory;
@@ -39,7 +34,6 @@ import org.springframework.integration.ip.tcp.inbound.TcpReceivingChannelAdapter
 import org.springframework.integration.ip.tcp.outbound.TcpSendingMessageHandler;
 import org.springframework.integration.websocket.ClientWebSocketContainer;
 import org.springframework.integration.websocket.inbound.WebSocketInboundChannelAdapter;
-import org.springframework.integration.websocket.outbound.WebSocketOutboundMessageHandler;
 import org.springframework.messaging.MessageHandler;
 import org.springframework.web.socket.WebSocketHttpHeaders;
 import org.springframework.web.socket.WebSocketSession;
@@ -144,7 +138,8 @@ class SocketClientsTest {
     void theWildcardBesideATcpClientIsRefusedUntilTheListenersAreNamed() {
         assertThatThrownBy(() -> runsOnAStandby(tcp(connections(), true))).hasStackTraceContaining(REFUSAL);
         assertThat(runsOnAStandby(tcp(connections(), true).andThen(naming("")))).isTrue();
-        assertThat(runsOnAStandby(tcp(connections(), true).andThen(naming("*,orders")))).isFalse();
+        assertThat(runsOnAStandby(tcp(connections(), true).andThen(naming("*,orders"))))
+                .isFalse();
     }
 
     @Test

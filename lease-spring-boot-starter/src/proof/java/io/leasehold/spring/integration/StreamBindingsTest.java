@@ -9,8 +9,6 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import com.google.cloud.spring.pubsub.core.health.HealthTrackerRegistry;
 import com.google.cloud.spring.pubsub.integration.inbound.PubSubInboundChannelAdapter;
 import io.leasehold.memory.MemoryStores;
@@ -23,9 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cloud.stream.binder.AbstractMessageChannelBinder;
 import org.springframework.cloud.stream.binder.BinderCustomizer;
 import org.springframework.cloud.stream.config.ConsumerEndpointCustomizer;
@@ -115,7 +112,9 @@ class StreamBindingsTest {
     @ValueSource(strings = {"lease.accept-loss=flux-in-0", FLUX + "ack-mode=manual"})
     void aReactiveFunctionIsRefusedUnlessItAcknowledgesOrItsLossIsAccepted(String remedy) {
         String[] reactive = {
-            "spring.cloud.function.definition=flux", FLUX + "auto-create-resources=false", FLUX + "subscription-name=orders"
+            "spring.cloud.function.definition=flux",
+            FLUX + "auto-create-resources=false",
+            FLUX + "subscription-name=orders"
         };
 
         assertThatThrownBy(() -> start(Supplying.class, reactive).close())

@@ -333,7 +333,10 @@ class ReturnedEntriesTest {
                 .build();
         Replica replica = Replica.start(store, context -> {
             clock.applyTo(context);
-            TestPropertyValues.of("lease.retry-delay=10ms", "lease.listeners=" + selected, "lease.accept-loss=" + (mode == Acknowledgement.AUTOMATIC ? selected : ""))
+            TestPropertyValues.of(
+                            "lease.retry-delay=10ms",
+                            "lease.listeners=" + selected,
+                            "lease.accept-loss=" + (mode == Acknowledgement.AUTOMATIC ? selected : ""))
                     .applyTo(context);
             context.registerBean(LeaderOnlyService.class);
             context.registerBean(RedisConnectionFactory.class, this::connections);

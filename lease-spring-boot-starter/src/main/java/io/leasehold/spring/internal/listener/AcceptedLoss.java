@@ -19,7 +19,8 @@ public record AcceptedLoss(List<String> names, ApplicationContext context) imple
         if (Collections.disjoint(names, source)) {
             problems.add(new LeaseConfigurationException(
                     problem,
-                    safeForm + " If you accept the loss instead, add '" + source.getFirst() + "' to lease.accept-loss."));
+                    safeForm + " If you accept the loss instead, add '" + source.getFirst()
+                            + "' to lease.accept-loss."));
         }
     }
 

@@ -66,7 +66,8 @@ public final class PrivateFields {
     public static void check(@Nullable Object owner) {
         for (Class<?> type = owner == null ? null : owner.getClass(); type != null; type = type.getSuperclass()) {
             for (var known : NEEDED.entrySet()) {
-                if (type.getName().startsWith("org.springframework.") && type.getName().endsWith("." + known.getKey())) {
+                if (type.getName().startsWith("org.springframework.")
+                        && type.getName().endsWith("." + known.getKey())) {
                     for (String field : known.getValue().split(" ", -1)) {
                         require(type, field);
                         Object value = read(owner, field);

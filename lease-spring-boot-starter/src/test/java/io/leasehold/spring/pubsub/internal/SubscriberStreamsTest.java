@@ -1,16 +1,13 @@
 package io.leasehold.spring.pubsub.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.catchThrowable;
+
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.mock.env.MockEnvironment;
 
 /** {@code .ci/test-boot-versions} also runs this class, so it uses no other test code. */
@@ -20,7 +17,8 @@ class SubscriberStreamsTest {
     void theClientHasTheListOfStreams() {
         assertThatNoException()
                 .as("Adapt SubscriberStreams")
-                .isThrownBy(() -> SubscriberStreams.OF_CLIENT.warnIfUnavailable("orders", with("subscriber.parallel-pull-count", 2)));
+                .isThrownBy(() -> SubscriberStreams.OF_CLIENT.warnIfUnavailable(
+                        "orders", with("subscriber.parallel-pull-count", 2)));
     }
 
     /** The client's list {@code backgroundResources} has other elements. */
@@ -33,10 +31,12 @@ class SubscriberStreamsTest {
         "renamed, subscription.orders.executor-threads, 2, false"
     })
     void withoutTheListOnlySeveralStreamsAreRefused(String field, String property, int value, boolean refused) {
-        Throwable refusal = catchThrowable(() -> new SubscriberStreams(field).warnIfUnavailable("orders", with(property, value)));
+        Throwable refusal =
+                catchThrowable(() -> new SubscriberStreams(field).warnIfUnavailable("orders", with(property, value)));
 
         if (refused) {
-            assertThat(refusal).hasMessageContainingAll("'orders'", "Spring Cloud GCP 7.4 to 8.0", "parallel-pull-count");
+            assertThat(refusal)
+                    .hasMessageContainingAll("'orders'", "Spring Cloud GCP 7.4 to 8.0", "parallel-pull-count");
         } else {
             assertThat(refusal).isNull();
         }
