@@ -264,6 +264,7 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
 
         @Override
         public void guardListeners() {
+            PrivateFields.check(container);
             subscriptions().forEach(each -> {
                 if (PrivateFields.read(each, LISTENER) instanceof StreamListener<?, ?> listener
                         && !isGuarded(listener)) {

@@ -48,7 +48,11 @@ class SkippedCallBenchmark {
         if (depth > 0) {
             return medianAt(depth - 1, call);
         }
-        return DoubleStream.generate(() -> timeOf(call)).limit(2 * ROUNDS).skip(ROUNDS).sorted().toArray()[ROUNDS / 2];
+        return DoubleStream.generate(() -> timeOf(call))
+                .limit(2 * ROUNDS)
+                .skip(ROUNDS)
+                .sorted()
+                .toArray()[ROUNDS / 2];
     }
 
     private static double timeOf(Runnable call) {

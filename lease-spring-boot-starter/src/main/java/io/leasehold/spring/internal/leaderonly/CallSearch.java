@@ -25,79 +25,49 @@ import org.springframework.util.ReflectionUtils;
  * Follows the calls of a message's handlers through the application's code, up to the {@code @LeaderOnly} methods that throw
  * on a standby. It doesn't follow a call whose target isn't certain. Used once, by one thread.
  */
-public final class CallSearch {
+final class CallSearch {
     private static final Set<String> LEASE_CHECKS =
             Set.of("isHeld", "isSurrendering", "requireEpoch", "current", "status");
 
     private final ConfigurableListableBeanFactory beans;
-    private final Set<LeaderOnlyMethod> skippable;
+    private final Set<LeaderOnlyMethod> throwing;
     private final Set<String> packages = new HashSet<>();
     private final Set<LeaderOnlyMethod> visited = new HashSet<>();
     private final Set<LeaderOnlyMethod> found = new LinkedHashSet<>();
     private boolean checksLease;
 
-    /** Whether the code calls a {@code @LeaderOnly} method that takes a function, and may so run it only on the leader. */
-    private boolean passesTask;
-
-    CallSearch(ConfigurableListableBeanFactory beans, Set<LeaderOnlyMethod> skippable) {
+    CallSearch(ConfigurableListableBeanFactory beans, Set<LeaderOnlyMethod> throwing) {
         this.beans = beans;
-        this.skippable = skippable;
-        skippable.forEach(method -> packages.add(MethodCalls.rootPackageOf(method.type())));
-    }
-
-    /** Follows the handlers. The {@code @Bean} methods of the related beans may have created their lambdas. */
-    public CallSearch from(HandlerMethods handlers, List<String> related) {
-        for (LeaderOnlyMethod method : handlers.methods()) {
-            if (method.isAdvised()) {
-                reach(method);
-            } else {
-                fromCallback(method);
-            }
-        }
-        handlers.functions(beans, related).forEach(function -> fromFunction(function, null));
-        return this;
-    }
-
-    /** @param creator the class whose code has made the function; null for a {@code @Bean} method */
-    void fromFunction(Call function, @Nullable Class<?> creator) {
-        if (function.method().isSynthetic()) {
-            packages.add(MethodCalls.rootPackageOf(function.owner()));
-        }
-        follow(function, creator);
-    }
-
-    void fromCallback(LeaderOnlyMethod callback) {
-        packages.add(MethodCalls.rootPackageOf(callback.type()));
-        read(callback);
+        this.throwing = throwing;
+        throwing.forEach(method -> packages.add(MethodCalls.rootPackageOf(method.type())));
     }
 
     /**
-     * Whether the caller checks the lease, or each of the methods that are searched for does so in its own body. A check in the
-     * code that they call may come after part of their work.
+     * The throwing methods that the handlers call. Empty if they check the lease themselves.
+     *
+     * @param related the beans whose {@code @Bean} methods may have created the handlers' lambdas
      */
-    boolean findsLeaseCheckIn(LeaderOnlyMethod caller) {
-        visited.addAll(skippable);
-        packages.add(MethodCalls.rootPackageOf(caller.method().getDeclaringClass()));
-        fromCallback(caller);
-        return checksLease
-                || passesTask
-                || skippable.stream()
-                        .allMatch(called ->
-                                MethodCalls.in(called.method()).stream().anyMatch(CallSearch::isLeaseCheck));
-    }
-
-    /** The methods that the code calls. Empty if it checks the lease itself. */
-    public List<LeaderOnlyMethod> found() {
-        return checksLease ? List.of() : List.copyOf(found);
-    }
-
-    /** The search ends here, because the calls within a {@code @LeaderOnly} method are never skipped. */
-    private void reach(LeaderOnlyMethod advised) {
-        if (skippable.contains(advised)) {
-            found.add(advised);
+    Set<LeaderOnlyMethod> from(HandlerMethods handlers, List<String> related) {
+        for (LeaderOnlyMethod method : handlers.methods()) {
+            packages.add(MethodCalls.rootPackageOf(method.type()));
+            enter(method);
         }
-        passesTask |= Stream.of(advised.method().getParameterTypes())
-                .anyMatch(type -> type.isAnnotationPresent(FunctionalInterface.class));
+        for (Call function : handlers.functions(beans, related)) {
+            if (function.method().isSynthetic()) {
+                packages.add(MethodCalls.rootPackageOf(function.owner()));
+            }
+            follow(function, null);
+        }
+        return checksLease ? Set.of() : found;
+    }
+
+    /** Follows a call through the bean's proxy. The calls within a {@code @LeaderOnly} method are the leader's work. */
+    private void enter(LeaderOnlyMethod method) {
+        if (!method.isAdvised()) {
+            read(method);
+        } else if (throwing.contains(method)) {
+            found.add(method);
+        }
     }
 
     private void read(LeaderOnlyMethod caller) {
@@ -127,12 +97,7 @@ public final class CallSearch {
                 .distinct()
                 .toList();
         if (types.size() <= 1) {
-            LeaderOnlyMethod target = methodOf(types.isEmpty() ? call.owner() : types.get(0), call.method());
-            if (target.isAdvised()) {
-                reach(target);
-            } else {
-                read(target);
-            }
+            enter(methodOf(types.isEmpty() ? call.owner() : types.get(0), call.method()));
         }
     }
 

@@ -36,8 +36,7 @@ public final class CallerCheck implements SetupCheck {
 
     private void check(Receiver receiver, SetupProblems problems) {
         HandlerMethods handlers = new HandlerMethods(receiver.handlers());
-        List<LeaderOnlyMethod> called =
-                new CallSearch(beans, throwing).from(handlers, receiver.beans()).found();
+        Set<LeaderOnlyMethod> called = new CallSearch(beans, throwing).from(handlers, receiver.beans());
         if (called.isEmpty()) {
             return;
         }

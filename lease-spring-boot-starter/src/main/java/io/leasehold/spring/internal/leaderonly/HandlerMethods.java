@@ -25,7 +25,7 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
  * The application's methods behind a framework's listeners or message handlers. The adapters have no getters for them, so this
  * class reads their fields, and finds nothing behind an adapter that it doesn't know. Thread-safe once constructed.
  */
-public final class HandlerMethods {
+final class HandlerMethods {
     private static final List<String> FRAMEWORKS = List.of("org.springframework.", "io.awspring.");
     private static final List<String> BEAN_FIELDS = List.of("bean", "targetObject");
 
@@ -47,7 +47,7 @@ public final class HandlerMethods {
     private final Set<LeaderOnlyMethod> methods = new LinkedHashSet<>();
     private final List<Object> lambdas = new ArrayList<>();
 
-    public HandlerMethods(Collection<?> handlers) {
+    HandlerMethods(Collection<?> handlers) {
         visit(handlers, null);
     }
 
@@ -56,7 +56,7 @@ public final class HandlerMethods {
     }
 
     /** The methods that are called directly. */
-    public Set<LeaderOnlyMethod> methods() {
+    Set<LeaderOnlyMethod> methods() {
         return methods;
     }
 
@@ -68,20 +68,13 @@ public final class HandlerMethods {
         Stream<String> own = Stream.of(beans.getSingletonNames())
                 .filter(name -> lambdas.stream().anyMatch(lambda -> lambda.equals(beans.getSingleton(name))));
         return Stream.concat(own, names.stream())
-                .flatMap(name -> factoryOf(beans, name))
-                .flatMap(HandlerMethods::functionsIn)
+                .filter(beans::containsBeanDefinition)
+                .flatMap(name -> beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+                        ? Stream.ofNullable(definition.getResolvedFactoryMethod())
+                        : Stream.empty())
+                .flatMap(factory -> MethodCalls.in(factory).stream())
+                .filter(call -> call.use() == MethodCalls.Use.FUNCTION)
                 .toList();
-    }
-
-    static Stream<Method> factoryOf(ConfigurableListableBeanFactory beans, String name) {
-        return beans.containsBeanDefinition(name)
-                        && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
-                ? Stream.ofNullable(definition.getResolvedFactoryMethod())
-                : Stream.empty();
-    }
-
-    static Stream<MethodCalls.Call> functionsIn(Method method) {
-        return MethodCalls.in(method).stream().filter(call -> call.use() == MethodCalls.Use.FUNCTION);
     }
 
     /** @param bean the object whose methods the adapters on the way call */

@@ -43,7 +43,8 @@ public final class PrivateFields {
             entry("AbstractPollingMessageListenerContainer", "transactionManager"),
             entry(
                     "DefaultStreamMessageListenerContainer",
-                    "template DefaultStreamMessageListenerContainer$TaskSubscription#task StreamPollTask#readFunction"));
+                    "template subscriptions DefaultStreamMessageListenerContainer$TaskSubscription#task"
+                            + " StreamPollTask#readFunction StreamPollTask#listener"));
 
     private PrivateFields() {}
 

@@ -37,7 +37,7 @@ final class SubscriberStreams {
     }
 
     /** Throws if a stop could dead-letter unhandled messages. */
-    void warnIfUnavailable(String listener, Environment environment) {
+    void requireIfSeveral(String listener, Environment environment) {
         if (field == null && !NativeDetector.inNativeImage() && hasSeveral(environment)) {
             throw PrivateFields.untested(
                     Subscriber.class,

@@ -70,7 +70,7 @@ public final class Subscription {
         this.probe = new SubscriptionProbe(runtime, factories);
         this.subscribers = new Subscribers("", List.of(), fixedLimit(), () -> {});
         this.stored = new StoredLimit("", lease, runtime);
-        SubscriberStreams.OF_CLIENT.warnIfUnavailable(listener, context.getEnvironment());
+        SubscriberStreams.OF_CLIENT.requireIfSeveral(listener, context.getEnvironment());
     }
 
     /** To be called once, when the listener begins to follow a lease. */

@@ -17,7 +17,7 @@ class SubscriberStreamsTest {
     void theClientHasTheListOfStreams() {
         assertThatNoException()
                 .as("Adapt SubscriberStreams")
-                .isThrownBy(() -> SubscriberStreams.OF_CLIENT.warnIfUnavailable(
+                .isThrownBy(() -> SubscriberStreams.OF_CLIENT.requireIfSeveral(
                         "orders", with("subscriber.parallel-pull-count", 2)));
     }
 
@@ -32,7 +32,7 @@ class SubscriberStreamsTest {
     })
     void withoutTheListOnlySeveralStreamsAreRefused(String field, String property, int value, boolean refused) {
         Throwable refusal =
-                catchThrowable(() -> new SubscriberStreams(field).warnIfUnavailable("orders", with(property, value)));
+                catchThrowable(() -> new SubscriberStreams(field).requireIfSeveral("orders", with(property, value)));
 
         if (refused) {
             assertThat(refusal)
