@@ -55,8 +55,8 @@ final class SourceSettings {
                 || (isFrom(source, "mongodb") && isUnset(source, "updateExpression"))
                 || Boolean.FALSE.equals(read(source, "jpaExecutor.deleteAfterPoll"))
                 || (isFrom(source, "feed")
-                        && read(source, "metadataStore") instanceof Object store
-                        && isFrom(store, "metadata"));
+                        && Stream.ofNullable(read(source, "metadataStore"))
+                                .anyMatch(store -> isFrom(store, "metadata")));
     }
 
     private static boolean isPlainTopic(@Nullable Object container) {
