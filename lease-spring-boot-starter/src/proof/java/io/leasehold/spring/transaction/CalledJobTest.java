@@ -2,7 +2,6 @@ package io.leasehold.spring.transaction;
 
 import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.clearInvocations;
 import static org.mockito.Mockito.never;
@@ -205,7 +204,7 @@ class CalledJobTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aJobWaitsForTheJobThatItCallsUnlessItMayHaveASnapshot(boolean nested) throws Exception {
+    void aJobWaitsForTheJobThatItCalls(boolean nested) throws Exception {
         jdbc.update("insert into outbox values (1)");
         Report report = leader.context().getBean(Report.class);
         FutureTask<Boolean> call = new FutureTask<>(nested ? () -> relay.onLeader(report::run) : report::run, true);
@@ -217,15 +216,9 @@ class CalledJobTest {
             await().until(() -> call.isDone()
                     || LockSupport.getBlocker(thread) instanceof CompletableFuture.AsynchronousCompletionTask);
         });
+        call.get();
 
-        if (nested || database == Database.POSTGRESQL) {
-            call.get();
-            assertThat(sent()).containsExactlyInAnyOrder(1, -1);
-        } else {
-            // The server doesn't tell a transaction that has only written from one that has read.
-            assertThatThrownBy(call::get).cause().hasMessageContaining("snapshot");
-            assertThat(sent()).containsExactly(1);
-        }
+        assertThat(sent()).containsExactlyInAnyOrder(1, -1);
     }
 
     /** The job may still select the database of such a connection. */
