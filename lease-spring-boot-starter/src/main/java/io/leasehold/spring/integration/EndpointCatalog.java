@@ -2,12 +2,14 @@ package io.leasehold.spring.integration;
 
 import io.leasehold.spring.ListenerSource;
 import io.leasehold.spring.internal.listener.ListenerNames;
+import io.leasehold.spring.internal.setup.SetupProblems;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
@@ -87,7 +89,10 @@ final class EndpointCatalog implements ListenerSource {
         boolean matchesWildcard = isEndpoint
                 && first.getRole() == null
                 && first.isAutoStartup()
-                && !InboundEndpoint.isLocal(first)
+                && (!InboundEndpoint.isLocal(first)
+                        || (SetupProblems.of(context).isClosed()
+                                && SocketClients.onlyReads(first, (ConfigurableListableBeanFactory)
+                                        context.getAutowireCapableBeanFactory())))
                 && !name.endsWith(OUTPUT_BINDING);
         return new EndpointGroup(name, first, matchesWildcard, context);
     }

@@ -13,6 +13,7 @@ import io.leasehold.spring.internal.setup.SetupProblems;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.NativeDetector;
 import org.springframework.integration.channel.AbstractExecutorChannel;
 import org.springframework.integration.channel.PublishSubscribeChannel;
@@ -24,15 +25,15 @@ import org.springframework.integration.store.SimpleMessageStore;
 import org.springframework.messaging.MessageChannel;
 
 /** Refuses a leader's source whose settings let a hand-over lose messages, whatever its handler does. */
-record SourceCheck(HandlerTracer tracer, FlowSources sources, NamedListeners listeners, AcceptedLoss loss)
+record SourceCheck(HandlerTracer tracer, FlowSources sources, AcceptedLoss loss, ApplicationContext context)
         implements SetupCheck {
-    private static final String HARM = " Their source has acknowledged them by then, so a hand-over can lose them.";
+    private static final String HARM = " Their source doesn't wait for that, so a hand-over can lose them.";
     private static final String PARALLEL =
-            " For parallel work, raise the source's concurrency, if the order of its messages doesn't matter.";
+            " For parallel work, raise the container's concurrency or give the poller a taskExecutor, if the order doesn't matter.";
 
     @Override
     public void check(SetupProblems problems) {
-        boolean hasWildcard = listeners.namedFor("").contains(ListenerNames.EVERY);
+        boolean hasWildcard = context.getBean(NamedListeners.class).namedFor("").contains(ListenerNames.EVERY);
         if (!hasWildcard && sources.followedGroups().isEmpty()) {
             return;
         }
@@ -62,7 +63,7 @@ record SourceCheck(HandlerTracer tracer, FlowSources sources, NamedListeners lis
         // A native image doesn't show an endpoint's settings.
         if (endpoint == null
                 ? bindings.acknowledgesManually(name)
-                : NativeDetector.inNativeImage() || !SourceSettings.losesOnReturn(endpoint, loss.context())) {
+                : NativeDetector.inNativeImage() || !SourceSettings.losesOnReturn(endpoint, context)) {
             return;
         }
         String messages = "The messages of '" + names.getFirst() + "' ";
@@ -103,7 +104,7 @@ record SourceCheck(HandlerTracer tracer, FlowSources sources, NamedListeners lis
             throw new LeaseConfigurationException(
                     "lease.listeners is \"*\", which doesn't say whether the socket client '" + name
                             + "' runs only on the leader.",
-                    "Replace \"*\" with the listeners' names. The others are " + listeners.following() + ". Include '"
+                    "Replace \"*\" with the names of the flows and listeners that only the leader should run, and put @LeaderOnly on those without an id. Include '"
                             + name
                             + "' unless a standby sends on its connection, or every instance needs its messages.");
         }

@@ -62,9 +62,9 @@ final class UnsafeAdapters {
     private static void checkFields(Object source) {
         PrivateFields.check(source);
         // The cache is new in Spring Integration 7, as is this package.
-        if (PrivateFields.read(source, "fileSource") instanceof Object local
-                && InboundEndpoint.isFrom(local, "file.inbound")
-                && PrivateFields.read(source, "synchronizer") instanceof Object synchronizer) {
+        Object local = PrivateFields.read(source, "fileSource");
+        Object synchronizer = PrivateFields.read(source, "synchronizer");
+        if (local != null && synchronizer != null && InboundEndpoint.isFrom(local, "file.inbound")) {
             PrivateFields.require(synchronizer.getClass(), "fetchCache");
         }
     }

@@ -66,7 +66,7 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
 
     @Override
     public void check(SetupProblems problems) {
-        container.checkRequests(request -> {
+        container.requests().forEach(request -> {
             if (request instanceof ConsumerStreamReadRequest<?> ofGroup) {
                 problems.collect(() -> PrivateFields.check(container.delegate()));
                 if (ofGroup.isAutoAcknowledge()) {

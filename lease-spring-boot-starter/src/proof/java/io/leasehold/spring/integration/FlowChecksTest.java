@@ -237,13 +237,11 @@ class FlowChecksTest {
                 "add 'source' to lease.accept-loss");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"sorce", "*", "role:orders"})
-    void anAcceptedLossOfNoSourceIsRefused(String name) {
-        assertRefused(
-                with(subscription("orders"), new DirectChannel(), Activator.class)
-                        .withPropertyValues("lease.accept-loss=" + name),
-                "names '" + name + "', but no source has that name. These listeners follow a lease: [source]");
+    /** A test slice or a profile can leave the source out. */
+    @Test
+    void anAcceptedLossMayNameAnAbsentSource() {
+        assertAccepted(with(subscription("orders"), new DirectChannel(), Activator.class)
+                .withPropertyValues("lease.accept-loss=absent"));
     }
 
     @ParameterizedTest

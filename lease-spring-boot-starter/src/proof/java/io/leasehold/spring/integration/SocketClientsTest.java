@@ -8,6 +8,7 @@ import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import io.leasehold.LeaderLease;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.dsl.IntegrationFlow;
+import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.ip.tcp.connection.AbstractConnectionFactory;
 import org.springframework.integration.ip.tcp.connection.TcpNetClientConnectionFactory;
@@ -113,6 +115,29 @@ class SocketClientsTest {
             acceptAndSend("second").close();
             assertThat(runs(first)).isFalse();
             assertThat(handled).containsExactly("first", "second");
+        }
+    }
+
+    @Test
+    void theWildcardSelectsAClientThatIsRegisteredAfterTheStart() {
+        var adapter = new TcpReceivingChannelAdapter();
+        adapter.setConnectionFactory(connections());
+        adapter.setClientMode(true);
+        try (LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null)) {
+            other.start();
+            await().until(other::isHeld);
+            try (Replica standby = Replica.start(store, context -> context.registerBean(Flows.Integration.class))) {
+                standby.context()
+                        .getBean(IntegrationFlowContext.class)
+                        .registration(IntegrationFlow.from(adapter)
+                                .handle(message -> {})
+                                .get())
+                        .register();
+
+                await().until(() -> !adapter.isRunning());
+                other.close();
+                await().until(adapter::isRunning);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.spring.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -128,12 +129,12 @@ class RedisStreamGuardTest {
     }
 
     @Test
-    void automaticAcknowledgementIsRefusedAfterTheStartToo() {
+    void aLateSubscriptionWithAutomaticAcknowledgementIsAccepted() {
         SERVER.command("XGROUP", "CREATE", "orders", "group", "$", "MKSTREAM");
         try (Replica replica = startStream(false)) {
             Subscriber late = new Subscriber((GenericApplicationContext) replica.context(), true, handled);
 
-            assertThatThrownBy(late::afterSingletonsInstantiated).hasMessageContaining("lease.accept-loss");
+            assertThatCode(late::afterSingletonsInstantiated).doesNotThrowAnyException();
         }
     }
 

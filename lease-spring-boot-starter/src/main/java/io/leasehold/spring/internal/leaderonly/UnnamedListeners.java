@@ -132,8 +132,8 @@ final class UnnamedListeners {
             String subject = "@LeaderOnly on " + demand.declaration();
             if (ListenerAnnotations.inEffectOn(demand.declaration().element()).isEmpty()) {
                 problems.add(new LeaseConfigurationException(
-                        subject + ": Spring creates no container for the @JmsListener of an overridden method.",
-                        "Repeat @JmsListener on the overriding method."));
+                        subject + ": Spring creates no container for the listener annotation of an overridden method.",
+                        "Repeat that annotation on the overriding method."));
             } else if (namesOf(demand).count() < demand.containers()) {
                 problems.add(
                         new LeaseConfigurationException(
