@@ -125,11 +125,23 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         ContainerProperties properties = container.getContainerProperties();
         properties.setStopImmediate(true);
         KafkaCommits.turnOffAutoCommit(properties);
-        guardListeners();
+        addGuard();
+    }
+
+    /** Before Spring Kafka 4.1, a proxy hides the failures of an asynchronous listener from its retries. */
+    @Override
+    public void guardListeners() {
+        if (!repliesLater()) {
+            addGuard();
+        }
     }
 
     @Override
-    public void guardListeners() {
+    public boolean redeliversToOthers() {
+        return false;
+    }
+
+    private void addGuard() {
         ContainerProperties properties = container.getContainerProperties();
         Object listener = properties.getMessageListener();
         if (listener instanceof GenericMessageListener<?> && !isGuarded(listener)) {

@@ -219,6 +219,11 @@ final class RedisStreamContainer extends ListenerContainer implements SetupCheck
     }
 
     @Override
+    public boolean redeliversToOthers() {
+        return false;
+    }
+
+    @Override
     public void guardListeners() {
         container.passThrough(this);
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.aop.framework.Advised;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -33,6 +35,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.EventListener;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.listener.MessageListenerContainer;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -126,6 +130,19 @@ class AdoptionTest {
         assertEachIsStoredOnce(standby);
     }
 
+    /** Before Spring Kafka 4.1, a proxy would hide its failures from the retry topics. */
+    @Test
+    void anAsynchronousListenerGetsNoProxyAndIsStillAdopted() {
+        ApplicationContext standby = startStandby(AsynchronousListener.class);
+        MessageListenerContainer container = Objects.requireNonNull(
+                standby.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("listener"));
+        assertThat(container.getContainerProperties().getMessageListener()).isNotInstanceOf(Advised.class);
+
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
+    }
+
     private void assertEachIsStoredOnce(ApplicationContext standby) {
         await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
         assertThat(lease(standby, "reports").listeners().running()).isEmpty();
@@ -172,6 +189,9 @@ class AdoptionTest {
     static class Application {}
 
     static class Service {
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        void report() {}
+
         @LeaderOnly(value = "orders", onStandby = THROW)
         @EventListener
         void call(Runnable work) {
@@ -196,6 +216,14 @@ class AdoptionTest {
     static class LateListener extends Listener {
         LateListener(CompletableFuture<Consumer<String>> handler) {
             super(handler);
+        }
+    }
+
+    record AsynchronousListener(CompletableFuture<Consumer<String>> handler) {
+        @KafkaListener(id = "listener", idIsGroup = false, topics = "${destination}")
+        CompletableFuture<Void> receive(String order) {
+            handler.join().accept(order);
+            return CompletableFuture.allOf();
         }
     }
 }

@@ -67,6 +67,29 @@ class RabbitTest extends ListenerContract {
         aCallOnAStandbyReturnsTheMessage(caught, "spring.rabbitmq.listener.simple.default-requeue-rejected=false");
     }
 
+    @Test
+    void aRefusedMessageIsReturnedEvenIfTheInstanceLeadsByThen() {
+        List<String> stored = new CopyOnWriteArrayList<>();
+        CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
+        try (LeaderLease other = holdElsewhere()) {
+            ListeningReplica standby = startUnassigned(
+                    (lease, text) -> {
+                        try {
+                            service.join().call(() -> stored.add(text));
+                        } finally {
+                            other.close();
+                            await().until(() -> service.join().offer(text).isPresent());
+                        }
+                    },
+                    "spring.rabbitmq.listener.simple.default-requeue-rejected=false");
+            service.complete(standby.context().getBean(LeaderOnlyService.class));
+
+            publish("order");
+
+            await().untilAsserted(() -> assertThat(stored).containsExactly("order"));
+        }
+    }
+
     /** The queue is no bean, and a stop of its container would delete it. */
     @Test
     void aStandbySkipsTheMessagesOfALateContainersOwnQueue() {

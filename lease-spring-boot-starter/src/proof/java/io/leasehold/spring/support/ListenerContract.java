@@ -657,12 +657,11 @@ public abstract class ListenerContract {
 
     /** The listener runs on every instance, and hides its call from the check at startup. */
     protected final void aCallOnAStandbyReturnsTheMessage(boolean caught, String... properties) {
-        clockJumps = true;
         List<String> orders = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
         List<String> stored = new CopyOnWriteArrayList<>();
         CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
         try (LeaderLease other = holdElsewhere()) {
-            ListeningReplica standby = start(
+            ListeningReplica standby = startUnassigned(
                     (lease, text) -> {
                         try {
                             service.join().call(() -> stored.add(text));
@@ -672,9 +671,7 @@ public abstract class ListenerContract {
                             }
                         }
                     },
-                    context -> context.registerBean(LeaderOnlyService.class),
-                    Stream.concat(Stream.of("lease.listeners="), Stream.of(properties))
-                            .toArray(String[]::new));
+                    properties);
             service.complete(standby.context().getBean(LeaderOnlyService.class));
             orders.forEach(this::publish);
 
@@ -686,6 +683,13 @@ public abstract class ListenerContract {
 
     protected final ListeningReplica start(BiConsumer<LeaderLease, String> work, String... properties) {
         return start(work, context -> {}, properties);
+    }
+
+    /** The listener runs on every instance, beside a {@link LeaderOnlyService}. */
+    protected final ListeningReplica startUnassigned(BiConsumer<LeaderLease, String> work, String... properties) {
+        clockJumps = true;
+        return start(
+                work, context -> context.registerBean(LeaderOnlyService.class), with(properties, "lease.listeners="));
     }
 
     /** With beans of its own. */

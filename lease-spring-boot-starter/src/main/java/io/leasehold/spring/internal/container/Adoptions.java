@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -64,19 +65,29 @@ final class Adoptions {
                         each.name(), ((AdoptableContainer) each).listeners().toList(), List.of(each.name())));
     }
 
-    /** Returns the container, or null if it isn't watched. The next search assigns it to the lease. */
+    /**
+     * Returns the container, or null if it isn't adopted. The next search assigns it to the lease.
+     *
+     * @param mayNeedOthers whether the listener may call methods of other leases too. Each instance could then bind the
+     *     container to a lease that it doesn't hold, so redelivery is the better way to the leader
+     */
     @Nullable
-    ContainerAdapter adopt(Object lifecycle, String lease) {
+    ContainerAdapter adopt(Object lifecycle, String lease, boolean mayNeedOthers) {
         ListenerContainer container = watched.get(lifecycle);
-        if (container != null && leases.putIfAbsent(container.name(), lease) == null) {
+        if (!(container instanceof AdoptableContainer adoptable) || (mayNeedOthers && adoptable.redeliversToOthers())) {
+            return null;
+        }
+        ContainerAdapter adapter = ContainerAdapter.ACCESSOR.get(container);
+        String name = Objects.requireNonNullElse(adapter.mainListener(), adapter.name());
+        if (leases.putIfAbsent(name, lease) == null) {
             LOG.warn(
                     "The listener '{}' has called a @LeaderOnly method that can't run on this instance. From now on, it"
-                            + " runs here only while this instance leads '{}'. Annotate it with @LeaderOnly, or add it to"
-                            + " lease.listeners",
-                    container.name(),
+                            + " runs here only while this instance leads '{}'. Annotate it with @LeaderOnly. If every"
+                            + " instance gets each message, call a method with onStandby = SKIP instead",
+                    name,
                     lease);
         }
-        return container == null ? null : ContainerAdapter.ACCESSOR.get(container);
+        return adapter;
     }
 
     /** The lease of each adopted container, by their names. */

@@ -92,10 +92,11 @@ public final class MessageGate {
         boolean begun = false;
         try {
             Group current = group;
-            if (current != null && !current.admission().beginMessage(FAILURE.get() == null, subject)) {
+            if (current != null
+                    && (FAILURE.get() != null || !current.admission().beginMessage(subject))) {
                 refuse(current, containerRunning);
             }
-            if (current == null && adoption != null) {
+            if (current == null && isWatching()) {
                 LeaderContext.watchMessage();
             }
             refusing.set(false);
@@ -115,15 +116,15 @@ public final class MessageGate {
      */
     public void refuseIfTermEnded(Throwable failure, Runnable admit) {
         Consumer<RefusedCall> adopt = adoption;
+        // The listener may have hidden the refusal, or made the call on another thread.
+        Optional<RefusedCall> refusal = adopt == null
+                ? Optional.empty()
+                : Optional.ofNullable(LeaderContext.current().refusedCall()).or(() -> RefusedCall.behind(failure));
         if (group == null && adopt != null) {
-            // The listener may have hidden the refusal, or made the call on another thread.
-            Optional.ofNullable(LeaderContext.current().refusedCall())
-                    .or(() -> RefusedCall.behind(failure))
-                    .ifPresent(adopt);
+            refusal.ifPresent(adopt);
         }
         Group current = group;
-        if (current != null
-                && (current.admission().isEnding() || !current.admission().isOpen())) {
+        if (current != null && (refusal.isPresent() || current.admission().isEnding())) {
             FAILURE.set(failure);
             try {
                 admit.run();
@@ -149,10 +150,15 @@ public final class MessageGate {
     }
 
     public void leave() {
-        if (group != null || adoption != null) {
+        if (group != null || isWatching()) {
             LeaderContext.exit();
         }
         messages.end();
+    }
+
+    /** A test can call a listener from the leader's work. */
+    private boolean isWatching() {
+        return adoption != null && !LeaderContext.current().isAtWork();
     }
 
     private void refuse(Group current, BooleanSupplier containerRunning) {

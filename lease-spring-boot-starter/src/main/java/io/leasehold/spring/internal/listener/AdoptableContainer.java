@@ -9,4 +9,9 @@ public interface AdoptableContainer {
 
     /** Puts the guard in front of the listeners that lack it, and changes no other setting. */
     void guardListeners();
+
+    /** Whether the broker can give a failed message to another instance while this container runs. */
+    default boolean redeliversToOthers() {
+        return true;
+    }
 }

@@ -244,15 +244,10 @@ public final class Admission {
         return caller.worksFor(leaseName) && !caller.isLate() && !endsChain ? Caller.WORK_QUEUE : Caller.QUEUE;
     }
 
-    /**
-     * Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow.
-     *
-     * @param whileDraining whether a draining term admits the message
-     */
-    public boolean beginMessage(boolean whileDraining, String subject) {
+    /** Begins a message if the lease is held. If it returns true, {@link LeaderContext#exit()} must follow. */
+    public boolean beginMessage(String subject) {
         TermWork current = openWork();
-        if (current == null
-                || (whileDraining ? !current.term().isHeld() : current.term().isSurrendering())) {
+        if (current == null || !current.term().isHeld()) {
             return false;
         }
         beginWork(current, false, false, subject, null);

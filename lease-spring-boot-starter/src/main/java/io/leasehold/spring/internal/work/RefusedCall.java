@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
 
-/** A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. */
+/** A {@code @LeaderOnly} call from outside the leader's work that can't run on this instance, and the lease that it needs. */
 public record RefusedCall(NotHolderException exception, String lease) {
     /** A subclass of the exception would change its name in the application's logs and meters. */
     private static final Map<Throwable, String> LEASES = Collections.synchronizedMap(new WeakHashMap<>());
@@ -17,9 +17,8 @@ public record RefusedCall(NotHolderException exception, String lease) {
         void onRefusal(RefusedCall refusal);
     }
 
-    public static RefusedCall of(Object method, String lease) {
-        NotHolderException exception = new NotHolderException("The @LeaderOnly method " + method
-                + " was called while this process does not hold the lease '" + lease + "'");
+    /** Also lets {@link #behind} find the refusal. */
+    public static RefusedCall of(NotHolderException exception, String lease) {
         LEASES.put(exception, lease);
         return new RefusedCall(exception, lease);
     }

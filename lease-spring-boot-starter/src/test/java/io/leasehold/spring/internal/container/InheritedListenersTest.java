@@ -60,7 +60,7 @@ class InheritedListenersTest {
                 .withBean(bean)
                 .run(context -> assertThat(context)
                         .getFailure()
-                        .hasStackTraceContaining(".receive: Spring creates no container for the @JmsListener")
+                        .hasStackTraceContaining(".receive: Spring creates no container for the listener annotation")
                         .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("can't be found")));
     }
 

@@ -1,0 +1,126 @@
+package io.leasehold.spring.jms;
+
+import static io.leasehold.spring.LeaderOnly.OnStandby.SKIP;
+import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
+
+import io.leasehold.LeaderLease;
+import io.leasehold.NotHolderException;
+import io.leasehold.TestClock;
+import io.leasehold.spring.LeaderLifecycle;
+import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.StarterAutoConfigurations;
+import jakarta.jms.ConnectionFactory;
+import jakarta.jms.Message;
+import jakarta.jms.MessageListener;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.jms.listener.DefaultMessageListenerContainer;
+
+/** Refused calls that must not make a container follow a lease. The test calls the listener in place of a broker. */
+@NullMarked
+class JmsAdoptionTest {
+    private final CompletableFuture<Runnable> handler = new CompletableFuture<>();
+    private final TestClock clock = TestClock.running();
+    private final DefaultMessageListenerContainer container = new DefaultMessageListenerContainer() {
+        @Override
+        public void start() {}
+    };
+
+    @TempDir
+    Path directory;
+
+    private ApplicationContextRunner application() {
+        container.setConnectionFactory(mock(ConnectionFactory.class));
+        container.setDestinationName("orders");
+        container.setMessageListener((MessageListener) message -> handler.join().run());
+        return new ApplicationContextRunner()
+                .withConfiguration(StarterAutoConfigurations.all())
+                .withInitializer(clock::applyTo)
+                .withPropertyValues(
+                        "lease.file.path=" + directory,
+                        "lease.renew-interval=150ms",
+                        "lease.leases.orders.ttl=1h",
+                        "lease.leases.reports.ttl=1h")
+                .withBean("listener", DefaultMessageListenerContainer.class, () -> container)
+                .withBean(Orders.class);
+    }
+
+    /** Returns whether the container has been adopted. */
+    private boolean failToDeliver(Runnable work, ApplicationContext context) {
+        handler.complete(work);
+        MessageListener listener = (MessageListener) Objects.requireNonNull(container.getMessageListener());
+        assertThatThrownBy(() -> listener.onMessage(mock(Message.class))).isInstanceOf(NotHolderException.class);
+        return orders(context).listeners().stopped().contains("listener");
+    }
+
+    private static LeaderLifecycle orders(ApplicationContext context) {
+        return context.getBeanProvider(LeaderLifecycle.class).stream()
+                .filter(each -> each.lease().settings().name().equals("orders"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** If each instance bound the container to the lease that it lacks, the container would run nowhere. */
+    @Test
+    void aListenerThatMayNeedTwoLeasesLeavesItsMessageToTheBroker() {
+        application()
+                .withPropertyValues("lease.candidate=false")
+                .withBean(Reports.class)
+                .run(context -> assertThat(failToDeliver(context.getBean(Orders.class)::store, context))
+                        .isFalse());
+    }
+
+    @Test
+    void aListenerFollowsTheOnlyLeaseThatItCanNeed() {
+        application()
+                .withPropertyValues("lease.candidate=false")
+                .run(context -> assertThat(failToDeliver(context.getBean(Orders.class)::store, context))
+                        .isTrue());
+    }
+
+    @Test
+    void aFreezeWithinASkippableCallAdoptsNothing() {
+        application().run(context -> {
+            LeaderLease lease = orders(context).lease();
+            Orders orders = context.getBean(Orders.class);
+            CompletableFuture<Boolean> leads = new CompletableFuture<>();
+            await().until(() -> {
+                orders.audit(() -> leads.complete(true));
+                return leads.isDone();
+            });
+            Runnable frozen = () -> orders.audit(() -> {
+                clock.advance(Duration.ofHours(2));
+                lease.rest(Duration.ofDays(1));
+                orders.audit(() -> {});
+            });
+
+            assertThat(failToDeliver(frozen, context)).isFalse();
+        });
+    }
+
+    static class Orders {
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        void store() {}
+
+        @LeaderOnly(value = "orders", onStandby = SKIP)
+        void audit(Runnable work) {
+            work.run();
+        }
+    }
+
+    static class Reports {
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        void store() {}
+    }
+}
