@@ -40,7 +40,7 @@ final class ConsumerThreads implements ApplicationListener<KafkaEvent>, RefusedC
     public void onRefusal(RefusedCall refusal) {
         Object container = CONTAINER.get();
         if (container != null) {
-            leases.getObject().adopt(container, refusal);
+            leases.getObject().adoptCaller(container, refusal);
         }
     }
 }

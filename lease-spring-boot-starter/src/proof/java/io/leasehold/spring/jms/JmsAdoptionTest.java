@@ -12,6 +12,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import jakarta.jms.ConnectionFactory;
 import jakarta.jms.Message;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.event.EventListener;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 
 /** Refused calls that must not make a container follow a lease. The test calls the listener in place of a broker. */
@@ -56,11 +58,14 @@ class JmsAdoptionTest {
                 .withBean(Orders.class);
     }
 
+    private void deliver() {
+        ((MessageListener) Objects.requireNonNull(container.getMessageListener())).onMessage(mock(Message.class));
+    }
+
     /** Returns whether the container has been adopted. */
     private boolean failToDeliver(Runnable work, ApplicationContext context) {
         handler.complete(work);
-        MessageListener listener = (MessageListener) Objects.requireNonNull(container.getMessageListener());
-        assertThatThrownBy(() -> listener.onMessage(mock(Message.class))).isInstanceOf(NotHolderException.class);
+        assertThatThrownBy(this::deliver).isInstanceOf(NotHolderException.class);
         return orders(context).listeners().stopped().contains("listener");
     }
 
@@ -79,6 +84,48 @@ class JmsAdoptionTest {
                 .withBean(Reports.class)
                 .run(context -> assertThat(failToDeliver(context.getBean(Orders.class)::store, context))
                         .isFalse());
+    }
+
+    /** The broker would redeliver the message without end, because no instance can make both calls. */
+    @Test
+    void aListenerMayCatchTheRefusalsOfTwoLeases() {
+        application()
+                .withPropertyValues("lease.candidate=false")
+                .withBean(Reports.class)
+                .run(context -> {
+                    handler.complete(() -> {
+                        assertThatThrownBy(context.getBean(Orders.class)::store).isInstanceOf(NotHolderException.class);
+                        assertThatThrownBy(context.getBean(Reports.class)::store)
+                                .isInstanceOf(NotHolderException.class);
+                    });
+
+                    deliver();
+
+                    assertThat(orders(context).listeners().stopped()).isEmpty();
+                });
+    }
+
+    @Test
+    void throwingListenersOfOneEventNeedOneLease() {
+        assertThat(SetupOutcome.problemsOf(application().withBean(SplitListeners.class)))
+                .singleElement()
+                .asString()
+                .contains("SplitListeners.order, ", "SplitListeners.report throw", "one lease")
+                .doesNotContain("other");
+    }
+
+    static class SplitListeners {
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        @EventListener
+        void order(String event) {}
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener
+        void report(String event) {}
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener
+        void other(Integer event) {}
     }
 
     @Test

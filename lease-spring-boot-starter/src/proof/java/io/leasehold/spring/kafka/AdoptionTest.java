@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -118,6 +119,14 @@ class AdoptionTest {
     }
 
     @Test
+    void aThrowingMethodOfAnotherLeaseChangesNothing() {
+        ApplicationContext standby = startStandby(Listener.class, Reports.class);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        assertEachIsStoredOnce(standby);
+    }
+
+    @Test
     void theRecordsBeforeTheRefusedOneAreNotRepeated() {
         ApplicationContext standby = startStandby(Listener.class);
         handler.complete(order -> {
@@ -152,12 +161,13 @@ class AdoptionTest {
         await().untilAsserted(() -> assertThat(stored).containsExactlyElementsOf(orders));
     }
 
-    private ApplicationContext startStandby(Class<?> listener) {
+    private ApplicationContext startStandby(Class<?>... beans) {
         orders.forEach(order -> KAFKA.publish(topic, "key", order));
         ApplicationContext leader = start(Application.class);
         await().until(lease(leader, "orders").lease()::isHeld);
         lease(leader, "reports").lease().rest(Duration.ofDays(1));
-        ApplicationContext standby = start(Application.class, Service.class, listener);
+        ApplicationContext standby = start(Stream.concat(Stream.of(Application.class, Service.class), Stream.of(beans))
+                .toArray(Class<?>[]::new));
         await().until(lease(standby, "reports").lease()::isHeld);
         return standby;
     }
@@ -189,9 +199,6 @@ class AdoptionTest {
     static class Application {}
 
     static class Service {
-        @LeaderOnly(value = "reports", onStandby = THROW)
-        void report() {}
-
         @LeaderOnly(value = "orders", onStandby = THROW)
         @EventListener
         void call(Runnable work) {
@@ -225,5 +232,10 @@ class AdoptionTest {
             handler.join().accept(order);
             return CompletableFuture.allOf();
         }
+    }
+
+    static class Reports {
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        void report() {}
     }
 }

@@ -72,6 +72,7 @@ record Trial(String url, Class<?> bean, Body body, boolean shutsDown) {
     static class TransactionalListener extends Listener {
         @Override
         @Transactional
+        @JmsListener(id = "orders", destination = "orders")
         public void receive(Step message) throws Exception {
             message.run();
         }

@@ -163,7 +163,7 @@ public final class MessageGate {
 
     private void refuse(Group current, BooleanSupplier containerRunning) {
         Throwable failure = FAILURE.get();
-        String reason = failure == null
+        String reason = failure == null || RefusedCall.behind(failure).isPresent()
                 ? "Listener " + name + " received a message while this process does not hold the lease"
                 : "Listener " + name + " failed with " + Causes.rootType(failure) + " while its term was ending";
         if (refusing.compareAndSet(false, true)) {

@@ -74,7 +74,7 @@ final class StartupMethods {
         return !events.isEmpty() && events.stream().allMatch(StartupMethods::isStart);
     }
 
-    private static List<Class<?>> eventsOf(LeaderOnlyMethod annotated) {
+    static List<Class<?>> eventsOf(LeaderOnlyMethod annotated) {
         Method method = annotated.method();
         EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class);
         if (listener != null) {

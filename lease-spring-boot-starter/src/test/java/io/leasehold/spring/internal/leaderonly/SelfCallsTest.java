@@ -22,6 +22,8 @@ import jakarta.annotation.PostConstruct;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,6 +42,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -116,6 +120,7 @@ class SelfCallsTest {
                 AnonymousClassWithProxy.class,
                 InheritsSpringsDefaults.class,
                 OnAcquisition.class,
+                OnPayload.class,
                 Listener.class,
                 ListenerClass.class,
                 SiblingHandler.class,
@@ -162,6 +167,15 @@ class SelfCallsTest {
         assertThat(selfCallsOf(
                         runner.withBean(UnannotatedListener.class).withPropertyValues("lease.listeners=" + named)))
                 .hasSize(problems);
+    }
+
+    @Test
+    void theStartOfALifecycleBeanIsTheLeadersWorkIfItIsNamed() {
+        ApplicationContextRunner client = runner.withBean("client", Client.class);
+
+        assertThat(selfCallsOf(client.withPropertyValues("lease.listeners=client")))
+                .isEmpty();
+        assertThat(selfCallsOf(client)).hasSize(1);
     }
 
     @Test
@@ -512,6 +526,7 @@ class SelfCallsTest {
             List.of("a").forEach(_ -> first());
         }
 
+        @Described
         private void first() {
             second();
         }
@@ -600,6 +615,32 @@ class SelfCallsTest {
         @EventListener(LeadershipAcquired.class)
         void warmUp() {
             work();
+        }
+    }
+
+    /** Like an annotation for nullness. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Described {}
+
+    static class OnPayload extends Work implements ApplicationListener<PayloadApplicationEvent<LeadershipAcquired>> {
+        @Override
+        public void onApplicationEvent(PayloadApplicationEvent<LeadershipAcquired> event) {
+            work();
+        }
+    }
+
+    static class Client extends Work implements SmartLifecycle {
+        @Override
+        public void start() {
+            work();
+        }
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
         }
     }
 
