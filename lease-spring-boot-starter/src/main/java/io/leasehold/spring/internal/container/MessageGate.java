@@ -109,8 +109,9 @@ public final class MessageGate {
     }
 
     /**
-     * Refuses a message that has failed, if its term is ending, or if this standby has refused one of its calls. The exception can't tell whether that was the cause: a successor
-     * closes connections, and a shutdown interrupts threads. To be called while the message is still counted.
+     * Refuses a failed message if one of its calls was refused, or if its term is ending. The exception can't tell whether
+     * the term's end was the cause: a successor closes connections, and a shutdown interrupts threads. To be called while
+     * the message is still counted.
      *
      * @param admit calls {@link #enter}, and reports a refusal in the container's own way
      */
