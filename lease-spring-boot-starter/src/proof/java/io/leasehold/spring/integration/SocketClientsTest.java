@@ -119,26 +119,38 @@ class SocketClientsTest {
     }
 
     @Test
-    void theWildcardSelectsAClientThatIsRegisteredAfterTheStart() {
-        var adapter = new TcpReceivingChannelAdapter();
-        adapter.setConnectionFactory(connections());
-        adapter.setClientMode(true);
+    void theWildcardSelectsALateClientOnlyIfNothingSendsOnItsConnection() {
+        TcpNetClientConnectionFactory shared = connections();
+        var requests = new TcpSendingMessageHandler();
+        requests.setConnectionFactory(shared);
         try (LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null)) {
             other.start();
             await().until(other::isHeld);
-            try (Replica standby = Replica.start(store, context -> context.registerBean(Flows.Integration.class))) {
-                standby.context()
-                        .getBean(IntegrationFlowContext.class)
-                        .registration(IntegrationFlow.from(adapter)
-                                .handle(message -> {})
-                                .get())
-                        .register();
+            try (Replica standby = Replica.start(
+                    store, sending(requests).andThen(context -> context.registerBean(Flows.Integration.class)))) {
+                MessageProducerSupport replies = registerClient(standby, shared);
+                MessageProducerSupport feed = registerClient(standby, connections());
 
-                await().until(() -> !adapter.isRunning());
+                await().until(() -> !feed.isRunning());
+                await().untilAsserted(
+                                () -> assertThat(standby.listeners().stopped()).hasSize(1));
+                assertThat(replies.isRunning()).isTrue();
                 other.close();
-                await().until(adapter::isRunning);
+                await().until(feed::isRunning);
             }
         }
+    }
+
+    private static MessageProducerSupport registerClient(Replica replica, AbstractConnectionFactory connections) {
+        var adapter = new TcpReceivingChannelAdapter();
+        adapter.setConnectionFactory(connections);
+        adapter.setClientMode(true);
+        replica.context()
+                .getBean(IntegrationFlowContext.class)
+                .registration(
+                        IntegrationFlow.from(adapter).handle(message -> {}).get())
+                .register();
+        return adapter;
     }
 
     @Test
