@@ -65,27 +65,23 @@ final class Adoptions {
                         each.name(), ((AdoptableContainer) each).listeners().toList(), List.of(each.name())));
     }
 
-    /**
-     * Returns the container, or null if it isn't adopted. The next search assigns it to the lease.
-     *
-     * @param mayNeedOthers whether the listener may call methods of other leases too. Each instance could then bind the
-     *     container to a lease that it doesn't hold, so redelivery is the better way to the leader
-     */
+    /** Returns the container, or null if it isn't adopted. The next search assigns it to the lease. */
     @Nullable
-    ContainerAdapter adopt(Object lifecycle, String lease, boolean mayNeedOthers) {
+    ContainerAdapter adopt(Object lifecycle, RefusedCall refusal) {
         ListenerContainer container = watched.get(lifecycle);
-        if (!(container instanceof AdoptableContainer adoptable) || (mayNeedOthers && adoptable.redeliversToOthers())) {
+        if (!(container instanceof AdoptableContainer adoptable)
+                || !refusal.bindsContainer(adoptable.redeliversToOthers())) {
             return null;
         }
         ContainerAdapter adapter = ContainerAdapter.ACCESSOR.get(container);
         String name = Objects.requireNonNullElse(adapter.mainListener(), adapter.name());
-        if (leases.putIfAbsent(name, lease) == null) {
+        if (leases.putIfAbsent(name, refusal.lease()) == null) {
             LOG.warn(
                     "The listener '{}' has called a @LeaderOnly method that can't run on this instance. From now on, it"
                             + " runs here only while this instance leads '{}'. Annotate it with @LeaderOnly. If every"
                             + " instance gets each message, call a method with onStandby = SKIP instead",
                     name,
-                    lease);
+                    refusal.lease());
         }
         return adapter;
     }

@@ -10,7 +10,7 @@
  *   <li>{@code CronJob.run}, the simplest job, makes a {@code ScheduledRun} for its time through {@code JobControl}.
  *       That class applies an operator's pauses and requests.
  *   <li>{@code JobTask.run} calls the bean's proxy, and attaches the run to that invocation.
- *   <li>{@code LeaderOnlyAdvice.invoke}, in the package {@code leaderonly}, checks the lease and the job's permit.
+ *   <li>In the package {@code leaderonly}, {@code LeaseChecks} checks the lease, and {@code JobCalls} gets the job's permit.
  *       {@code ScheduledRun} then decides whether an attempt begins.
  *   <li>{@code RunAttempt} calls the method, and adds the {@code JobRecord} to its transaction.
  *   <li>{@code JobRecorder.end} counts the outcome, and writes the record unless the transaction has done so. The next

@@ -84,7 +84,7 @@ final class CallSearch {
         } else if (isApplication(call.owner())) {
             if (caller != null && isOwn(call.owner(), caller)) {
                 // A call within a bean bypasses its proxy.
-                read(methodOf(call.owner().isAssignableFrom(caller) ? caller : call.owner(), method));
+                read(LeaderOnlyMethod.called(call.owner().isAssignableFrom(caller) ? caller : call.owner(), method));
             } else {
                 followToOtherObject(call);
             }
@@ -97,7 +97,7 @@ final class CallSearch {
                 .distinct()
                 .toList();
         if (types.size() <= 1) {
-            enter(methodOf(types.isEmpty() ? call.owner() : types.get(0), call.method()));
+            enter(LeaderOnlyMethod.called(types.isEmpty() ? call.owner() : types.get(0), call.method()));
         }
     }
 
@@ -105,10 +105,6 @@ final class CallSearch {
         Object bean = beans.getSingleton(name);
         Class<?> type = bean == null ? beans.getType(name, false) : AopUtils.getTargetClass(bean);
         return type == null ? null : ClassUtils.getUserClass(type);
-    }
-
-    private static LeaderOnlyMethod methodOf(Class<?> type, Method method) {
-        return new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type));
     }
 
     /** Whether the call may be on {@code this}, or on the instance around it. */

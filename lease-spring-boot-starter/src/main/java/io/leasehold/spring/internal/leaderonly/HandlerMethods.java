@@ -130,7 +130,6 @@ final class HandlerMethods {
     }
 
     private void add(Object bean, Method method) {
-        Class<?> type = AopUtils.getTargetClass(bean);
-        methods.add(new LeaderOnlyMethod(type, AopUtils.getMostSpecificMethod(method, type)));
+        methods.add(LeaderOnlyMethod.called(AopUtils.getTargetClass(bean), method));
     }
 }

@@ -5,9 +5,11 @@ import io.leasehold.spring.LeaderOnly.OnStandby;
 import io.leasehold.spring.internal.job.ScheduledRun;
 import io.leasehold.spring.internal.work.LeaseWork;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,9 +24,13 @@ final class SkippedCalls {
         this.registry = registry;
     }
 
+    static @Nullable Object resultOf(MethodInvocation skipped) {
+        return skipped.getMethod().getReturnType() == Optional.class ? Optional.empty() : null;
+    }
+
     /** The scheduler's calls are always skipped. */
     boolean mustThrow(MethodInvocation call, LeaderOnlyMethod method) {
-        return registry.throwsOnStandby(method) && ScheduledRun.of(call) == null;
+        return registry.refusals().throwsOnStandby(method) && ScheduledRun.of(call) == null;
     }
 
     void onStandby(MethodInvocation call, LeaderOnlyMethod method, LeaseWork lease) {
@@ -53,7 +59,7 @@ final class SkippedCalls {
         if (!lease.admission().pauses().includes(job) || lease.jobs().isInPausedRun()) {
             return false;
         }
-        if (registry.throwsOnStandby(method)) {
+        if (registry.refusals().throwsOnStandby(method)) {
             throw new IllegalStateException("The job " + job + " of the lease '" + lease.name()
                     + "' is paused. Resume it, or request a run from the lease's endpoint");
         }

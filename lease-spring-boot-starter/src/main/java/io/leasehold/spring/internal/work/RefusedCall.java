@@ -6,11 +6,18 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.stream.Stream;
 
-/** A {@code @LeaderOnly} call from outside the leader's work that can't run on this instance, and the lease that it needs. */
-public record RefusedCall(NotHolderException exception, String lease) {
+/**
+ * A {@code @LeaderOnly} call from outside the leader's work that can't run on this instance, and the lease that it needs.
+ *
+ * @param mayNeedOthers whether methods of other leases throw too, so that the caller may need those as well
+ */
+public record RefusedCall(NotHolderException exception, String lease, boolean mayNeedOthers) {
+    private record Need(String lease, boolean mayNeedOthers) {}
+
     /** A subclass of the exception would change its name in the application's logs and meters. */
-    private static final Map<Throwable, String> LEASES = Collections.synchronizedMap(new WeakHashMap<>());
+    private static final Map<Throwable, Need> NEEDS = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** A bean that sees each refusal of an unknown caller, on the caller's thread and before it is thrown. */
     public interface Listener {
@@ -18,16 +25,29 @@ public record RefusedCall(NotHolderException exception, String lease) {
     }
 
     /** Also lets {@link #behind} find the refusal. */
-    public static RefusedCall of(NotHolderException exception, String lease) {
-        LEASES.put(exception, lease);
-        return new RefusedCall(exception, lease);
+    public static RefusedCall of(NotHolderException exception, String lease, boolean mayNeedOthers) {
+        NEEDS.put(exception, new Need(lease, mayNeedOthers));
+        return new RefusedCall(exception, lease, mayNeedOthers);
     }
 
     /** The refusal among the causes of a failure, from any thread. */
     public static Optional<RefusedCall> behind(Throwable failure) {
         return Causes.of(failure).stream()
-                .filter(LEASES::containsKey)
-                .findFirst()
-                .map(cause -> new RefusedCall((NotHolderException) cause, LEASES.getOrDefault(cause, "")));
+                .flatMap(cause -> Stream.ofNullable(NEEDS.get(cause))
+                        .map(need -> new RefusedCall((NotHolderException) cause, need.lease, need.mayNeedOthers)))
+                .findFirst();
+    }
+
+    /** A listener that catches the refusals of several leases may never get through without one. */
+    public boolean countsIfCaught() {
+        return !mayNeedOthers;
+    }
+
+    /**
+     * Whether the caller's container should follow the lease. With several leases, each instance could bind it to one that it
+     * doesn't hold, so redelivery is the better way to the leader.
+     */
+    public boolean bindsContainer(boolean redeliversToOthers) {
+        return !(mayNeedOthers && redeliversToOthers);
     }
 }
