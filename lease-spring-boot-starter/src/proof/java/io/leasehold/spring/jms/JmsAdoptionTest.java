@@ -19,14 +19,21 @@ import jakarta.jms.Message;
 import jakarta.jms.MessageListener;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.jms.listener.DefaultMessageListenerContainer;
 
 /** Refused calls that must not make a container follow a lease. The test calls the listener in place of a broker. */
@@ -112,6 +119,65 @@ class JmsAdoptionTest {
                 .asString()
                 .contains("SplitListeners.order, ", "SplitListeners.report throw", "one lease")
                 .doesNotContain("other");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Conditions.class, TypeArguments.class, Payloads.class})
+    void listenersThatChooseAmongTheEventsOfAClassMayHaveDifferentLeases(Class<?> listeners) {
+        assertThat(SetupOutcome.problemsOf(application().withBean(listeners))).isEmpty();
+    }
+
+    @Test
+    void smartListenersMayHaveDifferentLeases() {
+        assertThat(SetupOutcome.problemsOf(application().withBean(Filter.class).withBean(OtherFilter.class)))
+                .isEmpty();
+    }
+
+    static class Conditions {
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        @EventListener(condition = "#event == 'order'")
+        void order(String event) {}
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener(condition = "#event == 'report'")
+        void report(String event) {}
+    }
+
+    static class TypeArguments {
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        @EventListener
+        void order(List<String> event) {}
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener
+        void report(List<Integer> event) {}
+    }
+
+    static class Payloads implements ApplicationListener<PayloadApplicationEvent<String>> {
+        @Override
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        public void onApplicationEvent(PayloadApplicationEvent<String> event) {}
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener
+        void report(PayloadApplicationEvent<Integer> event) {}
+    }
+
+    static class Filter implements SmartApplicationListener {
+        @Override
+        public boolean supportsEventType(Class<? extends ApplicationEvent> type) {
+            return false;
+        }
+
+        @Override
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        public void onApplicationEvent(ApplicationEvent event) {}
+    }
+
+    static class OtherFilter extends Filter {
+        @Override
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        public void onApplicationEvent(ApplicationEvent event) {}
     }
 
     static class SplitListeners {

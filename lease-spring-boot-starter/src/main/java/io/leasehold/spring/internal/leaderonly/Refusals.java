@@ -6,7 +6,6 @@ import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.RefusedCall;
 import io.leasehold.store.LeaseConfigurationException;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,10 +61,8 @@ public final class Refusals {
 
     /** While different instances lead, each would fail to publish the event, and a broker would redeliver without end. */
     private void requireOneLeaseForItsEvents(LeaderOnlyMethod listener) {
-        List<Class<?>> events = StartupMethods.eventsOf(listener);
-        List<LeaderOnlyMethod> sharing = throwing.stream()
-                .filter(other -> !Collections.disjoint(events, StartupMethods.eventsOf(other)))
-                .toList();
+        List<LeaderOnlyMethod> sharing =
+                throwing.stream().filter(other -> shareAnEvent(listener, other)).toList();
         if (haveSeveralLeases(sharing)) {
             throw new LeaseConfigurationException(
                     "The event listeners " + CallerCheck.namesOf(sharing)
@@ -73,6 +70,12 @@ public final class Refusals {
                             + " leases. While those have different leaders, no instance can publish their event.",
                     "Give these listeners one lease, or let each receive its own messages from a broker.");
         }
+    }
+
+    private static boolean shareAnEvent(LeaderOnlyMethod first, LeaderOnlyMethod second) {
+        return StartupMethods.unconditionalEventsOf(first)
+                .anyMatch(one -> StartupMethods.unconditionalEventsOf(second)
+                        .anyMatch(other -> one.isAssignableFrom(other) && other.isAssignableFrom(one)));
     }
 
     private boolean haveSeveralLeases(Collection<LeaderOnlyMethod> methods) {

@@ -5,6 +5,7 @@ import io.leasehold.spring.LeadershipLost;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.ApplicationArguments;
@@ -16,6 +17,7 @@ import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
@@ -74,17 +76,32 @@ final class StartupMethods {
         return !events.isEmpty() && events.stream().allMatch(StartupMethods::isStart);
     }
 
-    static List<Class<?>> eventsOf(LeaderOnlyMethod annotated) {
+    private static List<Class<?>> eventsOf(LeaderOnlyMethod method) {
+        return eventTypesOf(method).<Class<?>>map(ResolvableType::toClass).toList();
+    }
+
+    /** The types of which the method gets every event. */
+    static Stream<ResolvableType> unconditionalEventsOf(LeaderOnlyMethod method) {
+        EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method.method(), EventListener.class);
+        boolean chooses = listener == null
+                ? SmartApplicationListener.class.isAssignableFrom(method.type())
+                : !listener.condition().isBlank();
+        return chooses ? Stream.empty() : eventTypesOf(method);
+    }
+
+    private static Stream<ResolvableType> eventTypesOf(LeaderOnlyMethod annotated) {
         Method method = annotated.method();
         EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class);
         if (listener != null) {
-            return List.of(listener.classes().length > 0 ? listener.classes() : method.getParameterTypes());
+            return listener.classes().length > 0
+                    ? Stream.of(listener.classes()).map(ResolvableType::forClass)
+                    : IntStream.range(0, method.getParameterCount())
+                            .mapToObj(index -> ResolvableType.forMethodParameter(method, index));
         }
         return implementsMethod(annotated, ApplicationListener.class, "onApplicationEvent", ApplicationEvent.class)
-                ? List.of(ResolvableType.forClass(ApplicationListener.class, annotated.type())
-                        .getGeneric()
-                        .toClass())
-                : List.of();
+                ? Stream.of(ResolvableType.forClass(ApplicationListener.class, annotated.type())
+                        .getGeneric())
+                : Stream.empty();
     }
 
     /** The package of the web server's event depends on the version of Spring Boot. */
