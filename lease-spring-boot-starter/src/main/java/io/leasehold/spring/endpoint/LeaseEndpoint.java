@@ -10,7 +10,7 @@ import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.runtime.LeaseInstances;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.Waits;
-import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.StreamBean;
 import io.leasehold.spring.internal.stream.Streams;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,7 +109,7 @@ final class LeaseEndpoint {
     @ReadOperation
     Leases read() {
         Instant now = runtime.now();
-        List<StreamStatus> all = streams == null ? List.of() : streams.status();
+        List<StreamBean> all = streams == null ? List.of() : streams.all();
         String port = environment.getProperty("local.management.port");
         return new Leases(
                 now,

@@ -8,7 +8,7 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus;
 import io.leasehold.spring.internal.container.ManagedLease;
 import io.leasehold.spring.internal.runtime.LeaseInstances;
-import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.StreamBean;
 import io.leasehold.spring.internal.work.Admission;
 import io.leasehold.store.LeaseRecord.Term;
 import java.time.Duration;
@@ -91,7 +91,7 @@ record LeaseView(
     record Messages(String name, long handled, long failed, boolean paused) {}
 
     static LeaseView of(
-            LeaderLifecycle lifecycle, @Nullable LeaseInstances known, List<StreamStatus> streams, Instant now) {
+            LeaderLifecycle lifecycle, @Nullable LeaseInstances known, List<StreamBean> streams, Instant now) {
         LeaderLease lease = lifecycle.lease();
         LeaseStatus status = lease.status();
         ManagedLease managed = ManagedLease.ACCESSOR.get(lifecycle);

@@ -2,7 +2,7 @@ package io.leasehold.spring.endpoint;
 
 import io.leasehold.internal.partition.PartitionWiring;
 import io.leasehold.partition.Partitions;
-import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.StreamBean;
 import io.leasehold.spring.internal.work.ProblemGroup;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,7 @@ record PartitionsView(
         long unconfirmedStreak,
         List<StreamView> streams) {
 
-    static PartitionsView of(Partitions partitions, List<StreamStatus> streams) {
+    static PartitionsView of(Partitions partitions, List<StreamBean> streams) {
         PartitionWiring wiring = PartitionWiring.of(partitions);
         String failure = wiring.failure();
         boolean known =

@@ -1,12 +1,12 @@
 package io.leasehold.spring.endpoint;
 
-import io.leasehold.spring.internal.stream.StreamStatus;
+import io.leasehold.spring.internal.stream.StreamBean;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream on this instance. See {@link StreamStatus}.
+ * A stream on this instance. See {@link StreamBean}.
  *
  * @param silenceSeconds null if the stream doesn't run here
  */
@@ -21,14 +21,14 @@ record StreamView(
         @Nullable String failure) {
 
     /** Selects the streams of one lease. */
-    static List<StreamView> of(String lease, List<StreamStatus> all) {
+    static List<StreamView> of(String lease, List<StreamBean> all) {
         return all.stream()
-                .filter(stream -> stream.lease().equals(lease))
+                .filter(stream -> stream.leaseName().equals(lease))
                 .map(StreamView::of)
                 .toList();
     }
 
-    private static StreamView of(StreamStatus stream) {
+    private static StreamView of(StreamBean stream) {
         Duration silence = stream.silence();
         return new StreamView(
                 stream.name(),

@@ -92,8 +92,8 @@ final class PartitionsHealth implements Supplier<HealthReport> {
     /** Joins the failure messages of the lease's streams. The result is empty if no stream is failing. */
     private String streamFailures() {
         return Stream.ofNullable(streams)
-                .flatMap(all -> all.status().stream())
-                .filter(stream -> stream.lease().equals(partitions.name()))
+                .flatMap(found -> found.all().stream())
+                .filter(stream -> stream.leaseName().equals(partitions.name()))
                 .flatMap(stream -> Stream.ofNullable(stream.failure()))
                 .collect(Collectors.joining("; "));
     }

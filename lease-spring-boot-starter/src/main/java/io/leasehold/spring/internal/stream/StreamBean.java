@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@link LeaderStream} bean, its current runners and its counts. Each component of {@link StreamStatus} has a method, so
- * that a meter computes only its own value. Thread-safe.
+ * One {@link LeaderStream} bean on this instance, its current runners and its counts. The counts begin with the
+ * application, and are summed over the partitions. Reading them needs no I/O. Thread-safe.
  */
 public final class StreamBean {
     static final String KEY_PREFIX = "stream.";
@@ -87,26 +87,32 @@ public final class StreamBean {
         return lease.name();
     }
 
+    /** How many connections are open: at most one, or one for each partition. */
     public int readings() {
         return (int) runners.stream().filter(StreamRunner::isReading).count();
     }
 
+    /** The events or batches that have committed. */
     public long handled() {
         return handled.sum();
     }
 
+    /** The readings that ended while the term went on. */
     public long reconnects() {
         return reconnects.sum();
     }
 
+    /** The reconnects that count as failed. */
     public long failures() {
         return failures.sum();
     }
 
+    /** The positions that the application has given up. */
     public long forgottenPositions() {
         return forgottenPositions.sum();
     }
 
+    /** The longest time since an event or a keep-alive; null if the stream doesn't run here. */
     public @Nullable Duration silence() {
         return runners.stream()
                 .map(StreamRunner::silence)
@@ -114,24 +120,12 @@ public final class StreamBean {
                 .orElse(null);
     }
 
+    /** Why the stream doesn't go on, without message contents; null if it does. */
     public @Nullable String failure() {
         return runners.stream()
                 .map(StreamRunner::failure)
                 .filter(Objects::nonNull)
                 .min(Comparator.<String>naturalOrder())
                 .orElse(null);
-    }
-
-    StreamStatus status() {
-        return new StreamStatus(
-                leaseName(),
-                name,
-                readings(),
-                handled(),
-                reconnects(),
-                failures(),
-                forgottenPositions(),
-                silence(),
-                failure());
     }
 }

@@ -171,11 +171,6 @@ public final class Streams
         return streams;
     }
 
-    /** Needs no I/O. */
-    public List<StreamStatus> status() {
-        return streams.stream().map(StreamBean::status).toList();
-    }
-
     @Override
     public void destroy() {
         destroyed.complete(null);

@@ -391,7 +391,7 @@ class LeaderStreamTest {
 
                     await().until(() -> !source.reading(0).equals(silent));
                     assertThat(source.reading(0).position()).contains("7");
-                    assertThat(context.getBean(Streams.class).status().get(0).reconnects())
+                    assertThat(context.getBean(Streams.class).all().get(0).reconnects())
                             .isOne();
                     assertThat(listeners(context).startFailures()).isZero();
                 });

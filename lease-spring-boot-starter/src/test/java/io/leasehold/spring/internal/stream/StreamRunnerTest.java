@@ -83,7 +83,7 @@ class StreamRunnerTest {
         stream.advance(RETRY);
 
         assertThat(connection().reading.position()).contains("a");
-        assertThat(stream.status().handled()).isEqualTo(2);
+        assertThat(stream.bean.handled()).isEqualTo(2);
     }
 
     @Test
@@ -129,23 +129,23 @@ class StreamRunnerTest {
         stream.drop(connection());
         stream.advance(RETRY);
         stream.drop(connection());
-        assertThat(stream.status().failure()).contains("attempt 2 of 3: read() threw java.io.IOException");
+        assertThat(stream.bean.failure()).contains("attempt 2 of 3: read() threw java.io.IOException");
 
         stream.advance(RETRY.multipliedBy(2).minusMillis(1));
-        assertThat(stream.status().readings()).isZero();
+        assertThat(stream.bean.readings()).isZero();
         stream.advance(Duration.ofMillis(1));
-        assertThat(stream.status().readings()).isOne();
-        assertThat(stream.status().failure()).isNull();
+        assertThat(stream.bean.readings()).isOne();
+        assertThat(stream.bean.failure()).isNull();
         assertThat(givenUp).isEmpty();
 
         stream.drop(connection());
         await().until(() -> givenUp.size() == 1);
-        assertThat(stream.status().failures()).isEqualTo(3);
+        assertThat(stream.bean.failures()).isEqualTo(3);
         for (int seconds : List.of(4, 8, 15, 15)) {
             stream.expectPause(Duration.ofSeconds(seconds));
             stream.drop(connection());
         }
-        assertThat(stream.status().failure()).contains("attempt 7:");
+        assertThat(stream.bean.failure()).contains("attempt 7:");
         await().until(() -> givenUp.size() == 2);
     }
 
@@ -156,7 +156,7 @@ class StreamRunnerTest {
         for (int seconds : List.of(1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300)) {
             stream.failEvent(connection());
             stream = stream.inNextTerm();
-            assertThat(stream.status().failure()).contains("an event failed");
+            assertThat(stream.bean.failure()).contains("an event failed");
             stream.expectPause(Duration.ofSeconds(seconds));
         }
     }
@@ -216,7 +216,7 @@ class StreamRunnerTest {
         assertThat(reading.position()).contains("7");
         assertThat(state.commits).hasValue(1);
         assertThat(ran).hasValue(2);
-        assertThat(stream.status().handled()).isEqualTo(2);
+        assertThat(stream.bean.handled()).isEqualTo(2);
     }
 
     @Test
@@ -235,7 +235,7 @@ class StreamRunnerTest {
         connection.reading.handle(() -> {});
         stream.failEvent(connection);
 
-        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+        assertThat(stream.bean.failure()).contains("attempt 1 of 3");
     }
 
     @Test
@@ -257,9 +257,9 @@ class StreamRunnerTest {
         state.commit("stream.orders", "repaired");
         stream = stream.inNextTerm();
 
-        assertThat(stream.status().readings()).isOne();
+        assertThat(stream.bean.readings()).isOne();
         stream.failEvent(connection());
-        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+        assertThat(stream.bean.failure()).contains("attempt 1 of 3");
     }
 
     @Test
@@ -272,7 +272,7 @@ class StreamRunnerTest {
         stream = stream.inNextTerm();
         stream.drop(connection());
 
-        assertThat(stream.status().failure()).contains("attempt 1 of 3");
+        assertThat(stream.bean.failure()).contains("attempt 1 of 3");
     }
 
     @Test
@@ -284,7 +284,7 @@ class StreamRunnerTest {
             stream.expectPause(Duration.ofSeconds(seconds));
         }
 
-        assertThat(stream.status().failures()).isZero();
+        assertThat(stream.bean.failures()).isZero();
         assertThat(givenUp).isEmpty();
         Connection delivering = connection();
         delivering.reading.handle("1", () -> {});
@@ -310,7 +310,7 @@ class StreamRunnerTest {
 
         await().until(() -> {
             clock.advance(RETRY);
-            return stream.status().reconnects() == 1 && stream.status().readings() == 1;
+            return stream.bean.reconnects() == 1 && stream.bean.readings() == 1;
         });
     }
 
@@ -366,7 +366,7 @@ class StreamRunnerTest {
         assertThat(log)
                 .contains("; reconnecting in 1.0 s. The committed position is \"41\"."
                         + " The failed event or batch has the position \"poison\"");
-        assertThat(stream.status().failure()).doesNotContain("41", "poison");
+        assertThat(stream.bean.failure()).doesNotContain("41", "poison");
     }
 
     @Test
@@ -423,12 +423,12 @@ class StreamRunnerTest {
         Connection answered = connection();
         answered.reading.keepAlive();
         stream.awaitEnd(() -> answered.open.complete(true));
-        assertThat(stream.status().failures()).isZero();
+        assertThat(stream.bean.failures()).isZero();
 
         stream.advance(RETRY);
         Connection empty = connection();
         stream.awaitEnd(() -> empty.open.complete(true));
-        assertThat(stream.status().failure()).contains("returned without an event");
+        assertThat(stream.bean.failure()).contains("returned without an event");
     }
 
     @Test
@@ -438,7 +438,7 @@ class StreamRunnerTest {
         stream.advance(SILENCE.minusSeconds(1));
         first.reading.keepAlive();
         stream.advance(SILENCE.minusSeconds(1));
-        assertThat(stream.status().readings()).isOne();
+        assertThat(stream.bean.readings()).isOne();
 
         stream.awaitEnd(() -> stream.advance(Duration.ofSeconds(1)));
 
@@ -446,8 +446,8 @@ class StreamRunnerTest {
         assertThat(log).contains("no event or keep-alive within lease.silence-timeout");
         stream.advance(RETRY);
         assertThat(connection()).isNotEqualTo(first);
-        assertThat(stream.status().silence()).isEqualTo(SILENCE.plus(RETRY));
-        assertThat(stream.status().failures()).isZero();
+        assertThat(stream.bean.silence()).isEqualTo(SILENCE.plus(RETRY));
+        assertThat(stream.bean.failures()).isZero();
     }
 
     @Test
@@ -467,12 +467,12 @@ class StreamRunnerTest {
 
         reading.handle("1", () -> {
             stream.advance(SILENCE);
-            assertThat(stream.status().failure()).contains("an event hasn't finished");
+            assertThat(stream.bean.failure()).contains("an event hasn't finished");
         });
 
         stream.advance(RETRY);
         reading.handle("2", () -> {});
-        assertThat(stream.status().failure()).isNull();
+        assertThat(stream.bean.failure()).isNull();
     }
 
     @Test
@@ -500,7 +500,7 @@ class StreamRunnerTest {
         reading.forgetPosition();
 
         assertThat(reading.position()).isEmpty();
-        assertThat(stream.status().forgottenPositions()).isOne();
+        assertThat(stream.bean.forgottenPositions()).isOne();
         assertThat(log).contains("has given up the position");
     }
 
@@ -516,8 +516,8 @@ class StreamRunnerTest {
         }
 
         assertThat(state.get("stream.orders")).contains("oldest");
-        assertThat(stream.status().forgottenPositions()).isOne();
-        assertThat(stream.status().failures()).isOne();
+        assertThat(stream.bean.forgottenPositions()).isOne();
+        assertThat(stream.bean.failures()).isOne();
     }
 
     @Test
@@ -603,8 +603,8 @@ class StreamRunnerTest {
         assertThatThrownBy(() -> connection.reading.handle("1", () -> {})).isInstanceOf(CancellationException.class);
         assertThat(connection.open.join()).isFalse();
         stream.advance(TTL);
-        assertThat(stream.status().readings()).isZero();
-        assertThat(stream.status().failures()).isZero();
+        assertThat(stream.bean.readings()).isZero();
+        assertThat(stream.bean.failures()).isZero();
     }
 
     @Test
@@ -616,7 +616,7 @@ class StreamRunnerTest {
         assertThatThrownBy(() -> first.reading.handle("1", StreamRunnerTest::fail))
                 .isInstanceOf(ArithmeticException.class);
         stream.advance(RETRY);
-        assertThat(stream.status().reconnects()).isZero();
+        assertThat(stream.bean.reconnects()).isZero();
         stream.awaitEnd(() -> noThreads.set(false));
         stream.advance(RETRY);
 
@@ -725,9 +725,9 @@ class StreamRunnerTest {
 
         void expectPause(Duration pause) {
             advance(pause.minusMillis(1));
-            assertThat(status().readings()).isZero();
+            assertThat(bean.readings()).isZero();
             advance(Duration.ofMillis(1));
-            assertThat(status().readings()).isOne();
+            assertThat(bean.readings()).isOne();
         }
 
         Running inNextTerm() {
@@ -743,10 +743,6 @@ class StreamRunnerTest {
                 bean.poll();
                 return bean.reconnects.sum() > before && !runner.isReading();
             });
-        }
-
-        StreamStatus status() {
-            return bean.status();
         }
 
         void stop() {
