@@ -4,7 +4,6 @@ import io.leasehold.LeaderLease;
 import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.autoconfigure.LeaseAutoConfiguration;
-import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -48,8 +47,7 @@ final class Boot3HealthAutoConfiguration {
     @ConditionalOnMissingBean(name = LeaderHealthGroups.CONTRIBUTOR + "HealthIndicator")
     @ConditionalOnBooleanProperty("management.health.leader.enabled")
     static FactoryBean<?> leaderHealthIndicator(BeanFactory beans) {
-        return Boot3Health.of(() ->
-                HealthOfLeases.<Supplier<HealthReport>>leaders(beans, lease -> () -> HealthOfLeases.leader(lease)));
+        return Boot3Health.of(() -> HealthOfLeases.leaders(beans));
     }
 
     @Bean

@@ -16,24 +16,18 @@ final class Boot4Health extends AbstractHealthIndicator {
         this.check = check;
     }
 
-    static HealthContributor of(Map<String, Supplier<HealthReport>> checks) {
-        return combine(checks.entrySet().stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, check -> new Boot4Health(check.getValue()))));
-    }
-
     /** Returns a single indicator as it is, and combines several into a composite. */
-    static HealthContributor combine(Map<String, ? extends HealthContributor> indicators) {
+    static HealthContributor of(Map<String, Supplier<HealthReport>> checks) {
+        Map<String, HealthContributor> indicators = checks.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, check -> new Boot4Health(check.getValue())));
         return indicators.size() == 1
                 ? indicators.values().iterator().next()
                 : CompositeHealthContributor.fromMap(indicators);
     }
 
-    static void copy(HealthReport report, Health.Builder builder) {
-        builder.status(report.code()).withDetails(report.details());
-    }
-
     @Override
     protected void doHealthCheck(Health.Builder builder) {
-        copy(check.get(), builder);
+        HealthReport report = check.get();
+        builder.status(report.code()).withDetails(report.details());
     }
 }

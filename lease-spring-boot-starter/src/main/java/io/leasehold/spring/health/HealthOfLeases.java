@@ -44,12 +44,15 @@ final class HealthOfLeases {
                         beans));
     }
 
-    static <T> Map<String, T> leaders(BeanFactory beans, Function<LeaderLease, T> check) {
-        return byName(beans, LeaderLease.class, lease -> lease.settings().name(), check);
+    static Map<String, Supplier<HealthReport>> leaders(BeanFactory beans) {
+        return byName(beans, LeaderLease.class, lease -> lease.settings().name(), lease -> () -> leader(lease));
     }
 
-    /** Reports UP on the leader until it begins to step down, and OUT_OF_SERVICE otherwise. */
-    static HealthReport leader(LeaderLease lease) {
+    /**
+     * Reports UP on the leader until it begins to step down, and OUT_OF_SERVICE otherwise. Does no I/O, and is thread-safe.
+     * A request that a load balancer has routed by this status can still arrive after the instance has lost the lease.
+     */
+    private static HealthReport leader(LeaderLease lease) {
         LeaseStatus status = lease.status();
         return new HealthReport()
                 .status(status.phase() == Phase.HOLDING && lease.isHeld() ? Status.UP : Status.OUT_OF_SERVICE)

@@ -49,9 +49,9 @@ final class LeaseHealth implements Supplier<HealthReport> {
         ListenersStatus work = lifecycle.listeners();
         describe(report, status, work);
         switch (status.phase()) {
-            case STANDBY -> standby(report, status);
+            case STANDBY -> reachability(report, status);
             case HOLDING -> holder(report, status, work);
-            case DRAINING -> draining(report, status);
+            case DRAINING -> reachability(report.withDetail("draining", true), status);
             case CLOSED -> report.status(Status.UNKNOWN).withDetail("reason", "not taking part in the election");
         }
         if (work.stage() == Stage.STOP_NOT_CONFIRMED) {
@@ -90,7 +90,7 @@ final class LeaseHealth implements Supplier<HealthReport> {
         report.withDetail("listeners", listening);
     }
 
-    private static void standby(HealthReport report, LeaseStatus status) {
+    private static void reachability(HealthReport report, LeaseStatus status) {
         if (status.reachable()) {
             report.status(Status.UP);
         } else {
@@ -116,15 +116,6 @@ final class LeaseHealth implements Supplier<HealthReport> {
             report.status(failing).withDetail("reason", "listeners have not been started within a ttl");
         } else if (!starting && !work.stopped().isEmpty()) {
             report.status(failing).withDetail("reason", "listeners do not run").withDetail("stopped", work.stopped());
-        }
-    }
-
-    private static void draining(HealthReport report, LeaseStatus status) {
-        report.withDetail("draining", true);
-        if (status.reachable()) {
-            report.status(Status.UP);
-        } else {
-            report.status(Status.UNKNOWN).withDetail("reason", reason(status));
         }
     }
 

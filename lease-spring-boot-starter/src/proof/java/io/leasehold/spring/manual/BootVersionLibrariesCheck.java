@@ -35,9 +35,8 @@ class BootVersionLibrariesCheck {
     private static final boolean BOOT_3 = SpringBootVersion.getVersion().startsWith("3.");
 
     /** The classes that the starter doesn't load on Spring Boot 3, and a call that it doesn't make there. */
-    private static final String NOT_ON_BOOT_3 =
-            ".*\\.(Boot4Health|LeaderHealthIndicator|Lea(se|der)HealthAutoConfiguration"
-                    + "|RabbitAmqpContainer|FullDrain) needs .*|.*RedisChannelContainer needs .*setAutoStartup.*";
+    private static final String NOT_ON_BOOT_3 = ".*\\.(Boot4Health|Lea(se|der)HealthAutoConfiguration"
+            + "|RabbitAmqpContainer|FullDrain) needs .*|.*RedisChannelContainer needs .*setAutoStartup.*";
 
     private final ApplicationContextRunner standby = new ApplicationContextRunner()
             .withPropertyValues("lease.name=orders", "lease.ttl=1h", "lease.listeners=orders")
