@@ -1,13 +1,13 @@
 package io.leasehold.spring.integration;
 
 import io.leasehold.LeaderLease;
+import io.leasehold.spring.internal.listener.ListenerCall;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.StaticMessageHeaderAccessor;
 import org.springframework.integration.acks.AcknowledgmentCallback;
@@ -82,12 +82,7 @@ class InboundEndpoint {
     }
 
     static Object sourceOf(SourcePollingChannelAdapter poller) {
-        return withoutProxies(poller.getMessageSource());
-    }
-
-    static Object withoutProxies(Object bean) {
-        Object target = AopProxyUtils.getSingletonTarget(bean);
-        return target == null ? bean : withoutProxies(target);
+        return ListenerCall.targetOf(poller.getMessageSource());
     }
 
     static boolean hasClass(Object bean, String prefix) {

@@ -1,5 +1,6 @@
 package io.leasehold.spring.integration;
 
+import io.leasehold.spring.internal.listener.ListenerCall;
 import io.leasehold.spring.internal.setup.PrivateFields;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ final class SocketClients {
     private static boolean sendsOn(Object connection, MessageHandler handler) {
         return handler instanceof CompositeMessageHandler chain
                 ? chain.getHandlers().stream().anyMatch(member -> sendsOn(connection, member))
-                : connection.equals(connectionOf(InboundEndpoint.withoutProxies(handler)));
+                : connection.equals(connectionOf(ListenerCall.targetOf(handler)));
     }
 
     /** The inbound and the outbound adapters use the same names for these fields. */

@@ -128,7 +128,8 @@ public record ListenerCall(Object bean, Method method, boolean isAwaited) {
         return Stream.iterate(bean, Objects::nonNull, AopProxyUtils::getSingletonTarget);
     }
 
-    private static Object targetOf(Object candidate) {
+    /** Returns the object behind all proxies that have a fixed target. */
+    public static Object targetOf(Object candidate) {
         Object target = AopProxyUtils.getSingletonTarget(candidate);
         return target == null ? candidate : targetOf(target);
     }
