@@ -43,12 +43,7 @@ public final class Observers {
         @Override
         public Scope enter() {
             List<Scope> scopes = begun.stream().map(Observed::enter).toList();
-            return () -> {
-                // Scopes close in reverse order.
-                for (int i = scopes.size() - 1; i >= 0; i--) {
-                    scopes.get(i).close();
-                }
-            };
+            return () -> scopes.reversed().forEach(Scope::close);
         }
 
         @Override

@@ -10,7 +10,6 @@ import io.leasehold.spring.internal.setup.SetupProblems;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -199,18 +198,12 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
         whenStopped.run();
     }
 
-    private List<AbstractEndpoint> inStopOrder() {
-        List<AbstractEndpoint> reversed = new ArrayList<>(endpoints);
-        Collections.reverse(reversed);
-        return reversed;
-    }
-
     private void stopSources() {
         List<PollerEndpoint> pollers = new ArrayList<>();
         Map<AbstractPollingEndpoint, Long> paused = new HashMap<>();
         try {
             // Stops all sources before waiting, because a running source could keep the group busy forever.
-            for (AbstractEndpoint endpoint : inStopOrder()) {
+            for (AbstractEndpoint endpoint : endpoints.reversed()) {
                 if (endpoint instanceof SourcePollingChannelAdapter poller) {
                     // Pauses the poller, because a stop would interrupt its current message.
                     paused.put(poller, poller.getMaxMessagesPerPoll());
@@ -234,7 +227,7 @@ class EndpointGroup extends ListenerContainer implements EndpointContainer, Guar
     }
 
     private void stopConsumers() {
-        List<AbstractEndpoint> consumers = inStopOrder();
+        List<AbstractEndpoint> consumers = new ArrayList<>(endpoints.reversed());
         consumers.removeIf(InboundEndpoint::isInbound);
         stoppedConsumers = !consumers.isEmpty();
         awaitQuiet();

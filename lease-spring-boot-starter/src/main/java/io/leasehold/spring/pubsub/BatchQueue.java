@@ -123,9 +123,7 @@ final class BatchQueue {
     }
 
     private synchronized void addToFront(List<List<BasicAcknowledgeablePubsubMessage>> remaining) {
-        for (int index = remaining.size() - 1; index >= 0; index--) {
-            parts.addFirst(new ArrayDeque<>(remaining.get(index)));
-        }
+        remaining.reversed().forEach(part -> parts.addFirst(new ArrayDeque<>(part)));
     }
 
     private synchronized List<BasicAcknowledgeablePubsubMessage> takeNext() {
