@@ -21,16 +21,9 @@ import java.util.stream.Stream;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Refuses a state that would lose the application's checkpoints, or begin without them. */
-final class CheckpointCheck implements SetupCheck {
-    private final LeaseProperties properties;
-    private final LeaderOnlyRegistry leaderOnly;
-    private final ConfigurableApplicationContext context;
-
-    CheckpointCheck(LeaseProperties properties, LeaderOnlyRegistry leaderOnly, ConfigurableApplicationContext context) {
-        this.properties = properties;
-        this.leaderOnly = leaderOnly;
-        this.context = context;
-    }
+record CheckpointCheck(
+        LeaseProperties properties, LeaderOnlyRegistry leaderOnly, ConfigurableApplicationContext context)
+        implements SetupCheck {
 
     @Override
     public void check(SetupProblems problems) {

@@ -10,14 +10,7 @@ import org.springframework.integration.endpoint.EventDrivenConsumer;
 import org.springframework.integration.endpoint.IntegrationConsumer;
 
 /** Refuses a consumer that stops apart from its poller. Containers stop in parallel, so the poller's last item finds no consumer. */
-final class SplitFlowCheck implements SetupCheck {
-    private final HandlerTracer tracer;
-    private final FlowSources sources;
-
-    SplitFlowCheck(HandlerTracer tracer, FlowSources sources) {
-        this.tracer = tracer;
-        this.sources = sources;
-    }
+record SplitFlowCheck(HandlerTracer tracer, FlowSources sources) implements SetupCheck {
 
     @Override
     public void check(SetupProblems problems) {

@@ -22,7 +22,7 @@ import org.springframework.jdbc.datasource.init.ScriptUtils;
  * Upgrades the tables of earlier releases. Recognizes them by their columns, so that it never alters an application
  * table of the same name.
  */
-final class TableMigrations {
+record TableMigrations(DataSource dataSource, TableNames tables) {
     private static final Logger LOG = LoggerFactory.getLogger(TableMigrations.class);
     private static final String SCRIPT = "io/leasehold/jdbc/migrate-1-to-2-@@platform@@.sql";
     private static final Set<String> FORMAT_1 =
@@ -30,14 +30,6 @@ final class TableMigrations {
     private static final Set<String> ADDED = Set.of("state", "process", "terms");
 
     private static final Set<String> STATES = Set.of("name", "lease_id", "holder", "epoch", "sequence", "entries");
-
-    private final DataSource dataSource;
-    private final TableNames tables;
-
-    TableMigrations(DataSource dataSource, TableNames tables) {
-        this.dataSource = dataSource;
-        this.tables = tables;
-    }
 
     /**
      * Adds the columns that format 1 lacks. Checks for them first, because an alter statement always locks the table.
