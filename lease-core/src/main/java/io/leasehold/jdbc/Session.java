@@ -34,10 +34,6 @@ final class Session implements SqlSession, AutoCloseable {
     private boolean listens;
     private volatile boolean aborted;
 
-    Session(Connection connection, JdbcStores.Options options) throws SQLException {
-        this(connection, options, null);
-    }
-
     /**
      * Prepares the connection, which may take a round trip. Returns the connection to the pool after a failure.
      *

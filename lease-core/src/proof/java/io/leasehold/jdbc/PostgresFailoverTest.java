@@ -121,13 +121,13 @@ class PostgresFailoverTest {
     }
 
     private static String orders(EmbeddedPostgres server) throws SQLException {
-        try (Session session = new Session(server.getPostgresDatabase().getConnection(), TestDatabase.PATIENT)) {
+        try (Session session = new Session(server.getPostgresDatabase().getConnection(), TestDatabase.PATIENT, null)) {
             return session.value("select string_agg(number::text, ',' order by number) from orders");
         }
     }
 
     private static void execute(EmbeddedPostgres server, String sql) throws SQLException {
-        try (Session session = new Session(server.getPostgresDatabase().getConnection(), TestDatabase.PATIENT)) {
+        try (Session session = new Session(server.getPostgresDatabase().getConnection(), TestDatabase.PATIENT, null)) {
             session.execute(sql);
         }
     }

@@ -135,7 +135,7 @@ class StaleTransactionsTest {
                 assertThatThrownBy(frozen::commit).isInstanceOf(SQLException.class);
             }
             healthy.commit();
-            try (Session reused = new Session(pool.getConnection(), TestDatabase.PATIENT)) {
+            try (Session reused = new Session(pool.getConnection(), TestDatabase.PATIENT, null)) {
                 assertThat(reused.value("select current_user")).isEqualTo(role);
             }
         }
@@ -148,7 +148,7 @@ class StaleTransactionsTest {
             throws Exception {
         String url = database.pool().getJdbcUrl().replaceFirst("jdbc:[a-z]+", driver);
         try (HikariDataSource pool = database.newPool(config -> config.setJdbcUrl(url));
-                Session session = new Session(pool.getConnection(), TestDatabase.PATIENT)) {
+                Session session = new Session(pool.getConnection(), TestDatabase.PATIENT, null)) {
             StateSession leader = open(pool, name, 1);
             session.execute("set " + timeout + " = 777");
             session.connection().setAutoCommit(false);
