@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.NotHolderException;
+import io.leasehold.partition.Partitions;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import java.nio.file.Path;
@@ -27,16 +28,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.Advised;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.EventListener;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -54,8 +58,10 @@ class AdoptionTest {
     private final List<String> orders =
             IntStream.range(0, 40).mapToObj(String::valueOf).toList();
     private final Queue<String> stored = new ConcurrentLinkedQueue<>();
+    private final Effects effects = new Effects(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
     private final CompletableFuture<Consumer<String>> handler = new CompletableFuture<>();
     private final List<ConfigurableApplicationContext> instances = new ArrayList<>();
+    private final List<String> properties = new ArrayList<>();
 
     @TempDir
     Path directory;
@@ -152,6 +158,84 @@ class AdoptionTest {
         await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
     }
 
+    @Test
+    void aRefusedRecordRollsBackItsKafkaTransactionAndIsNotLost() {
+        useTransactions();
+        ApplicationContext standby = startStandby(Listener.class, Invoices.class);
+        Invoices invoices = standby.getBean(Invoices.class);
+        handler.complete(order -> {
+            invoices.template.send(topic + "-invoices", "key", order).join();
+            standby.getBean(Service.class).call(() -> stored.add(order));
+        });
+
+        assertEachIsStoredOnce(standby);
+
+        await().untilAsserted(() -> assertThat(invoices.committed).containsExactlyElementsOf(orders));
+    }
+
+    @ParameterizedTest(name = "transactions: {0}")
+    @ValueSource(booleans = {false, true})
+    void aBatchListenerLosesNoRecord(boolean transactions) {
+        if (transactions) {
+            useTransactions();
+        }
+        ApplicationContext standby = startStandby(BatchListener.class);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        assertEachIsStoredOnce(standby);
+    }
+
+    private void useTransactions() {
+        properties.add("spring.kafka.producer.transaction-id-prefix=" + topic);
+        properties.add("spring.kafka.consumer.isolation-level=read-committed");
+    }
+
+    @Test
+    void aStandbyThatOwnsPartitionsOfAnotherLeaseLosesNoRecord() {
+        properties.addAll(List.of("lease.leases.feeds.partitions=2", "lease.leases.feeds.ttl=1h"));
+        ApplicationContext standby = startStandby(Listener.class);
+        Partitions feeds = standby.getBean(Partitions.class);
+        await().until(() -> feeds.held().size() == 1);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        assertEachIsStoredOnce(standby);
+
+        await().until(() -> feeds.held().size() == 2);
+    }
+
+    @ParameterizedTest(name = "the leader of {0} remains")
+    @ValueSource(strings = {"orders", "reports"})
+    void aListenerThatNeedsTwoLeasesLosesNoRecordUntilOneInstanceLeadsBoth(String remaining) {
+        stallBetweenTwoLeaders();
+
+        (remaining.equals("orders") ? instances.getLast() : instances.getFirst()).close();
+
+        assertBothEventsAreHandled();
+    }
+
+    /** The first instance leads {@code orders}, and the second {@code reports}. Each is refused the other's event. */
+    private void stallBetweenTwoLeaders() {
+        ApplicationContext first = start(Application.class, Publisher.class, Subscribers.class);
+        await().until(lease(first, "orders").lease()::isHeld);
+        await().until(lease(first, "reports").lease()::isHeld);
+        ApplicationContext second = start(Application.class, Publisher.class, Subscribers.class);
+        lease(first, "reports").lease().stepDown();
+        await().until(lease(second, "reports").lease()::isHeld);
+
+        orders.forEach(order -> KAFKA.publish(topic, "key", order));
+
+        await().until(() -> lease(first, "reports").listeners().stopped().contains("listener"));
+        await().until(() -> lease(second, "orders").listeners().stopped().contains("listener"));
+        assertThat(effects.placed()).containsOnly("0");
+        assertThat(effects.reported()).isEmpty();
+    }
+
+    /** Only the refused record's first event is repeated. */
+    private void assertBothEventsAreHandled() {
+        await().untilAsserted(() -> assertThat(effects.reported()).containsExactlyElementsOf(orders));
+        assertThat(effects.placed().stream().dropWhile("0"::equals)).containsExactlyElementsOf(orders.subList(1, 40));
+    }
+
     private void assertEachIsStoredOnce(ApplicationContext standby) {
         await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
         assertThat(lease(standby, "reports").listeners().running()).isEmpty();
@@ -183,6 +267,7 @@ class AdoptionTest {
         instances.add(new SpringApplicationBuilder(beans)
                 .web(WebApplicationType.NONE)
                 .properties(KAFKA.properties())
+                .properties(properties.toArray(String[]::new))
                 .properties(
                         "spring.main.banner-mode=off",
                         "lease.renew-interval=150ms",
@@ -190,7 +275,10 @@ class AdoptionTest {
                         "lease.leases.reports.ttl=1h",
                         "lease.file.path=" + directory,
                         "destination=" + topic)
-                .initializers(created -> created.getBeanFactory().registerSingleton("handler", handler))
+                .initializers(created -> {
+                    created.getBeanFactory().registerSingleton("handler", handler);
+                    created.getBeanFactory().registerSingleton("effects", effects);
+                })
                 .run());
         return instances.getLast();
     }
@@ -231,6 +319,61 @@ class AdoptionTest {
         CompletableFuture<Void> receive(String order) {
             handler.join().accept(order);
             return CompletableFuture.allOf();
+        }
+    }
+
+    record BatchListener(CompletableFuture<Consumer<String>> handler) {
+        @KafkaListener(id = "listener", idIsGroup = false, topics = "${destination}", batch = "true")
+        void receive(List<String> orders) {
+            orders.forEach(handler.join());
+        }
+    }
+
+    static class Invoices {
+        final Queue<String> committed = new ConcurrentLinkedQueue<>();
+        final KafkaTemplate<String, String> template;
+
+        Invoices(KafkaTemplate<String, String> template) {
+            this.template = template;
+        }
+
+        @KafkaListener(topics = "${destination}-invoices", groupId = "${destination}-invoices")
+        void receive(String invoice) {
+            committed.add(invoice);
+        }
+    }
+
+    record Placed(String order) {}
+
+    record Reported(String order) {}
+
+    record Effects(Queue<String> placed, Queue<String> reported) {}
+
+    record Publisher(ApplicationEventPublisher events) {
+        @KafkaListener(id = "listener", idIsGroup = false, topics = "${destination}")
+        void receive(String order) {
+            events.publishEvent(new Placed(order));
+            events.publishEvent(new Reported(order));
+        }
+    }
+
+    static class Subscribers {
+        private final Effects effects;
+
+        Subscribers(Effects effects) {
+            this.effects = effects;
+        }
+
+        @LeaderOnly(value = "orders", onStandby = THROW)
+        @EventListener
+        void on(Placed event) {
+            effects.placed().add(event.order());
+        }
+
+        @LeaderOnly(value = "reports", onStandby = THROW)
+        @EventListener
+        void on(Reported event) {
+            effects.reported().add(event.order());
         }
     }
 
