@@ -13,6 +13,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.support.LeaderOnlyService;
 import io.leasehold.spring.support.Renewals;
 import io.leasehold.spring.support.Replica;
 import io.leasehold.store.LeaseStore;
@@ -27,6 +28,8 @@ import org.apache.pulsar.client.api.Message;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.pulsar.core.PulsarConsumerFactory;
 import org.springframework.pulsar.listener.AbstractPulsarMessageListenerContainer;
@@ -161,6 +164,36 @@ class PulsarContainerTest {
             context.registerBean("orders", Topic.class, () -> new Topic(context.getBean(Annotated.class)));
         })) {
             assertThat(replica.listeners().stopped()).containsExactly("orders");
+        }
+    }
+
+    /** An {@link Error} bypasses the error handler, after which the container would acknowledge the message. */
+    @ParameterizedTest(name = "error handler: {0}")
+    @ValueSource(booleans = {false, true})
+    void aContainerFollowsTheLeaseFromItsFirstRefusedCall(boolean hasErrorHandler) {
+        holdElsewhere();
+        CompletableFuture<LeaderOnlyService> service = new CompletableFuture<>();
+        Topic topic = new Topic((consumer, message) -> service.join().call(() -> handled.add("record")));
+        if (hasErrorHandler) {
+            topic.setPulsarConsumerErrorHandler(mock(PulsarConsumerErrorHandler.class));
+        }
+        try (Replica replica = Replica.start(store, context -> {
+            TestPropertyValues.of("lease.listeners=").applyTo(context);
+            context.registerBean(LeaderOnlyService.class);
+            context.registerBean("orders", Topic.class, () -> topic);
+        })) {
+            service.complete(replica.context().getBean(LeaderOnlyService.class));
+            assertThat(topic.isRunning()).isTrue();
+
+            assertThatThrownBy(() -> topic.listener().received(consumer, message))
+                    .isInstanceOf(hasErrorHandler ? Error.class : NotHolderException.class);
+
+            await().until(() -> replica.listeners().stopped().contains("orders"));
+            assertThat(handled).isEmpty();
+            other.close();
+            await().until(() -> topic.isRunning() && replica.listeners().stage() == Stage.STARTED);
+            topic.listener().received(consumer, message);
+            assertThat(handled).containsExactly("record");
         }
     }
 
