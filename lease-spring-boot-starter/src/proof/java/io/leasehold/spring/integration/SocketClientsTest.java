@@ -36,6 +36,7 @@ import org.springframework.integration.ip.tcp.inbound.TcpReceivingChannelAdapter
 import org.springframework.integration.ip.tcp.outbound.TcpSendingMessageHandler;
 import org.springframework.integration.websocket.ClientWebSocketContainer;
 import org.springframework.integration.websocket.inbound.WebSocketInboundChannelAdapter;
+import org.springframework.integration.websocket.outbound.WebSocketOutboundMessageHandler;
 import org.springframework.messaging.MessageHandler;
 import org.springframework.web.socket.WebSocketHttpHeaders;
 import org.springframework.web.socket.WebSocketSession;
@@ -123,13 +124,47 @@ class SocketClientsTest {
         TcpNetClientConnectionFactory shared = connections();
         var requests = new TcpSendingMessageHandler();
         requests.setConnectionFactory(shared);
+
+        assertOnlyTheFeedFollows(sending(requests), client(shared), client(connections()));
+    }
+
+    @Test
+    void theWildcardSelectsALateWebSocketClientOnlyIfNothingSendsOnItsConnection() {
+        ClientWebSocketContainer shared = webSocketContainer();
+
+        assertOnlyTheFeedFollows(
+                sending(new WebSocketOutboundMessageHandler(shared)),
+                new WebSocketInboundChannelAdapter(shared),
+                new WebSocketInboundChannelAdapter(webSocketContainer()));
+    }
+
+    @Test
+    void theWildcardSelectsALateClientOnlyIfNoOtherBeanHoldsItsConnection() {
+        TcpNetClientConnectionFactory shared = connections();
+        TcpNetClientConnectionFactory own = connections();
+
+        assertOnlyTheFeedFollows(
+                context -> {
+                    context.registerBean("shared", TcpNetClientConnectionFactory.class, () -> shared);
+                    context.registerBean("own", TcpNetClientConnectionFactory.class, () -> own);
+                    context.registerBean(Sender.class);
+                },
+                client(shared),
+                client(own));
+    }
+
+    record Sender(TcpNetClientConnectionFactory shared) {}
+
+    /** Registers both adapters on a running standby. The search that finds the feed has also seen the earlier one. */
+    private void assertOnlyTheFeedFollows(
+            Consumer<GenericApplicationContext> beans, MessageProducerSupport replies, MessageProducerSupport feed) {
         try (LeaderLease other = new LeaderLease(Replica.SETTINGS, store, null)) {
             other.start();
             await().until(other::isHeld);
-            try (Replica standby = Replica.start(
-                    store, sending(requests).andThen(context -> context.registerBean(Flows.Integration.class)))) {
-                MessageProducerSupport replies = registerClient(standby, shared);
-                MessageProducerSupport feed = registerClient(standby, connections());
+            try (Replica standby =
+                    Replica.start(store, beans.andThen(context -> context.registerBean(Flows.Integration.class)))) {
+                register(standby, replies);
+                register(standby, feed);
 
                 await().until(() -> !feed.isRunning());
                 await().untilAsserted(
@@ -141,16 +176,19 @@ class SocketClientsTest {
         }
     }
 
-    private static MessageProducerSupport registerClient(Replica replica, AbstractConnectionFactory connections) {
+    private static MessageProducerSupport client(AbstractConnectionFactory connections) {
         var adapter = new TcpReceivingChannelAdapter();
         adapter.setConnectionFactory(connections);
         adapter.setClientMode(true);
+        return adapter;
+    }
+
+    private static void register(Replica replica, MessageProducerSupport adapter) {
         replica.context()
                 .getBean(IntegrationFlowContext.class)
                 .registration(
                         IntegrationFlow.from(adapter).handle(message -> {}).get())
                 .register();
-        return adapter;
     }
 
     @Test
@@ -187,9 +225,13 @@ class SocketClientsTest {
     }
 
     private Consumer<GenericApplicationContext> webSocket() {
+        return reading(new WebSocketInboundChannelAdapter(webSocketContainer()));
+    }
+
+    private static ClientWebSocketContainer webSocketContainer() {
         WebSocketClient client = mock(WebSocketClient.class);
         when(client.execute(any(), any(WebSocketHttpHeaders.class), any(URI.class)))
                 .thenReturn(CompletableFuture.completedFuture(mock(WebSocketSession.class)));
-        return reading(new WebSocketInboundChannelAdapter(new ClientWebSocketContainer(client, "ws://feed.invalid")));
+        return new ClientWebSocketContainer(client, "ws://feed.invalid");
     }
 }
