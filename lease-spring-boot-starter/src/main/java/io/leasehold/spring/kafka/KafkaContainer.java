@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.DelegatingIntroductionInterceptor;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.BatchMessageListener;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DelegatingMessageListener;
@@ -163,8 +164,9 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
         try {
             enter();
         } catch (NotHolderException refused) {
-            if (LeaderContext.current().isWatched()) {
-                // The container is being adopted. The error handler has to commit the poll's earlier records.
+            if (LeaderContext.current().isWatched() && listeners().noneMatch(BatchMessageListener.class::isInstance)) {
+                // The container is being adopted. The error handler has to commit the poll's earlier records. A batch
+                // has none.
                 throw refused;
             }
             throw new RefusedRecord(refused);

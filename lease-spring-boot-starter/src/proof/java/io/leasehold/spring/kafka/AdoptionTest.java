@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.Advised;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -41,7 +42,9 @@ import org.springframework.context.event.EventListener;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
+import org.springframework.util.backoff.FixedBackOff;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -124,10 +127,13 @@ class AdoptionTest {
         assertEachIsStoredOnce(standby);
     }
 
-    @Test
-    void aThrowingMethodOfAnotherLeaseChangesNothing() {
-        ApplicationContext standby = startStandby(Listener.class, Reports.class);
+    @ParameterizedTest
+    @ValueSource(classes = {Listener.class, LateListener.class})
+    void aThrowingMethodOfAnotherLeaseChangesNothing(Class<?> listener) {
+        ApplicationContext standby = startStandby(listener, Reports.class);
         handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+
+        standby.getBean(listener);
 
         assertEachIsStoredOnce(standby);
     }
@@ -148,7 +154,7 @@ class AdoptionTest {
     /** Before Spring Kafka 4.1, a proxy would hide its failures from the retry topics. */
     @Test
     void anAsynchronousListenerGetsNoProxyAndIsStillAdopted() {
-        ApplicationContext standby = startStandby(AsynchronousListener.class);
+        ApplicationContext standby = startStandby(AsynchronousListener.class, Reports.class);
         MessageListenerContainer container = Objects.requireNonNull(
                 standby.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("listener"));
         assertThat(container.getContainerProperties().getMessageListener()).isNotInstanceOf(Advised.class);
@@ -211,6 +217,48 @@ class AdoptionTest {
         (remaining.equals("orders") ? instances.getLast() : instances.getFirst()).close();
 
         assertBothEventsAreHandled();
+    }
+
+    /** The first instance's container then runs as the work of {@code reports}, and lacks {@code orders}. */
+    @Test
+    void anAdoptedListenerLosesNoRecordIfItLacksItsOtherLease() {
+        stallBetweenTwoLeaders();
+        ApplicationContext first = instances.getFirst();
+        LeaderLifecycle reports = lease(first, "reports");
+        long refused = reports.listeners().refusedMessages();
+        Queue<String> received = first.getBean(Publisher.class).received();
+        lease(instances.get(1), "orders").lease().rest(Duration.ofDays(1));
+        lease(first, "orders").lease().rest(Duration.ofDays(1));
+        ApplicationContext third = start(Application.class);
+        lease(third, "reports").lease().rest(Duration.ofDays(1));
+        await().until(lease(third, "orders").lease()::isHeld);
+
+        instances.get(1).close();
+
+        await().until(() -> received.contains("1") || reports.listeners().refusedMessages() > refused);
+        lease(first, "orders").lease().rest(Duration.ZERO);
+        instances.getLast().close();
+        await().until(() -> effects.reported().contains("39"));
+        assertThat(effects.reported()).containsExactlyElementsOf(orders);
+    }
+
+    @Test
+    void anErrorHandlerWithoutRetriesDropsNoRefusedBatch() {
+        ApplicationContext standby = startStandby(BatchListener.class, NoRetries.class);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+        await().until(() -> lease(standby, "orders").listeners().stopped().contains("listener"));
+
+        instances.getFirst().close();
+        KAFKA.publish(topic, "key", "last");
+
+        await().until(() -> stored.contains("last"));
+        assertThat(stored).containsAll(orders);
+    }
+
+    static class NoRetries extends DefaultErrorHandler {
+        NoRetries() {
+            super(new FixedBackOff(0, 0));
+        }
     }
 
     /** The first instance leads {@code orders}, and the second {@code reports}. Each is refused the other's event. */
@@ -349,9 +397,15 @@ class AdoptionTest {
 
     record Effects(Queue<String> placed, Queue<String> reported) {}
 
-    record Publisher(ApplicationEventPublisher events) {
+    record Publisher(ApplicationEventPublisher events, Queue<String> received) {
+        @Autowired
+        Publisher(ApplicationEventPublisher events) {
+            this(events, new ConcurrentLinkedQueue<>());
+        }
+
         @KafkaListener(id = "listener", idIsGroup = false, topics = "${destination}")
         void receive(String order) {
+            received.add(order);
             events.publishEvent(new Placed(order));
             events.publishEvent(new Reported(order));
         }

@@ -45,8 +45,12 @@ public final class Refusals {
         String lease = leases.resolve(method).name();
         NotHolderException exception = new NotHolderException("The @LeaderOnly method " + method
                 + " was called while this process does not hold the lease '" + lease + "'");
+        if (caller.worksFor(lease)) {
+            return exception;
+        }
+        // A container that another lease has adopted is at work, and still has to return its message.
+        RefusedCall refusal = RefusedCall.of(exception, lease, haveSeveralLeases(throwing));
         if (!caller.isAtWork()) {
-            RefusedCall refusal = RefusedCall.of(exception, lease, haveSeveralLeases(throwing));
             if (refusal.countsIfCaught()) {
                 caller.noteRefusal(refusal);
             }

@@ -9,7 +9,7 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 
 /**
- * A {@code @LeaderOnly} call from outside the leader's work that can't run on this instance, and the lease that it needs.
+ * A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. The caller isn't work of that lease.
  *
  * @param mayNeedOthers whether methods of other leases throw too, so that the caller may need those as well
  */
