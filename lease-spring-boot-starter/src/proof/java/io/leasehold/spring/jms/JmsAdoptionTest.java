@@ -222,6 +222,32 @@ class JmsAdoptionTest {
         });
     }
 
+    /** The listener may get a broadcast, and has declared that it runs on every instance. */
+    @Test
+    void aRefusalWithinASkippableCallOfAnotherLeaseAdoptsNothing() {
+        application().withBean(Statistics.class).run(context -> {
+            Statistics statistics = context.getBean(Statistics.class);
+            CompletableFuture<Boolean> leads = new CompletableFuture<>();
+            await().until(() -> {
+                statistics.count(() -> leads.complete(true));
+                return leads.isDone();
+            });
+            LeaderLease lease = orders(context).lease();
+            lease.rest(Duration.ofDays(1));
+            await().until(() -> !lease.isHeld());
+
+            assertThat(failToDeliver(() -> statistics.count(context.getBean(Orders.class)::store), context))
+                    .isFalse();
+        });
+    }
+
+    static class Statistics {
+        @LeaderOnly(value = "reports", onStandby = SKIP)
+        void count(Runnable work) {
+            work.run();
+        }
+    }
+
     static class Orders {
         @LeaderOnly(value = "orders", onStandby = THROW)
         void store() {}

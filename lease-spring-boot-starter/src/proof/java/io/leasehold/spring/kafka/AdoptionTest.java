@@ -2,6 +2,7 @@ package io.leasehold.spring.kafka;
 
 import static io.leasehold.spring.LeaderOnly.OnStandby.THROW;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.leasehold.NotHolderException;
@@ -127,13 +128,27 @@ class AdoptionTest {
         assertEachIsStoredOnce(standby);
     }
 
+    /** Each instance would otherwise bind the container to the lease that it doesn't hold. */
     @ParameterizedTest
-    @ValueSource(classes = {Listener.class, LateListener.class})
-    void aThrowingMethodOfAnotherLeaseChangesNothing(Class<?> listener) {
+    @ValueSource(classes = {Listener.class, LateListener.class, AsynchronousListener.class})
+    void aListenerMayCatchARefusalIfMethodsOfSeveralLeasesThrow(Class<?> listener) {
         ApplicationContext standby = startStandby(listener, Reports.class);
-        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
+        handler.complete(order -> {
+            if (catchThrowable(() -> standby.getBean(Service.class).call(() -> {})) instanceof NotHolderException) {
+                stored.add(order);
+            }
+        });
 
         standby.getBean(listener);
+
+        await().untilAsserted(() -> assertThat(stored).containsExactlyElementsOf(orders));
+        assertThat(lease(standby, "orders").listeners().stopped()).isEmpty();
+    }
+
+    @Test
+    void aThrowingMethodOfAnotherLeaseChangesNothing() {
+        ApplicationContext standby = startStandby(Listener.class, Reports.class);
+        handler.complete(order -> standby.getBean(Service.class).call(() -> stored.add(order)));
 
         assertEachIsStoredOnce(standby);
     }
@@ -154,7 +169,7 @@ class AdoptionTest {
     /** Before Spring Kafka 4.1, a proxy would hide its failures from the retry topics. */
     @Test
     void anAsynchronousListenerGetsNoProxyAndIsStillAdopted() {
-        ApplicationContext standby = startStandby(AsynchronousListener.class, Reports.class);
+        ApplicationContext standby = startStandby(AsynchronousListener.class);
         MessageListenerContainer container = Objects.requireNonNull(
                 standby.getBean(KafkaListenerEndpointRegistry.class).getListenerContainer("listener"));
         assertThat(container.getContainerProperties().getMessageListener()).isNotInstanceOf(Advised.class);

@@ -49,7 +49,7 @@ public final class Refusals {
             return exception;
         }
         // A container that another lease has adopted is at work, and still has to return its message.
-        RefusedCall refusal = RefusedCall.of(exception, lease, haveSeveralLeases(throwing));
+        RefusedCall refusal = RefusedCall.of(exception, lease, haveSeveralLeases(throwing), caller.isAtWork());
         if (!caller.isAtWork()) {
             if (refusal.countsIfCaught()) {
                 caller.noteRefusal(refusal);

@@ -12,9 +12,10 @@ import java.util.stream.Stream;
  * A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. The caller isn't work of that lease.
  *
  * @param mayNeedOthers whether methods of other leases throw too, so that the caller may need those as well
+ * @param nested whether the caller is the work of another lease or of a partition
  */
-public record RefusedCall(NotHolderException exception, String lease, boolean mayNeedOthers) {
-    private record Need(String lease, boolean mayNeedOthers) {}
+public record RefusedCall(NotHolderException exception, String lease, boolean mayNeedOthers, boolean nested) {
+    private record Need(String lease, boolean mayNeedOthers, boolean nested) {}
 
     /** A subclass of the exception would change its name in the application's logs and meters. */
     private static final Map<Throwable, Need> NEEDS = Collections.synchronizedMap(new WeakHashMap<>());
@@ -25,16 +26,17 @@ public record RefusedCall(NotHolderException exception, String lease, boolean ma
     }
 
     /** Also lets {@link #behind} find the refusal. */
-    public static RefusedCall of(NotHolderException exception, String lease, boolean mayNeedOthers) {
-        NEEDS.put(exception, new Need(lease, mayNeedOthers));
-        return new RefusedCall(exception, lease, mayNeedOthers);
+    public static RefusedCall of(NotHolderException exception, String lease, boolean mayNeedOthers, boolean nested) {
+        NEEDS.put(exception, new Need(lease, mayNeedOthers, nested));
+        return new RefusedCall(exception, lease, mayNeedOthers, nested);
     }
 
     /** The refusal among the causes of a failure, from any thread. */
     public static Optional<RefusedCall> behind(Throwable failure) {
         return Causes.of(failure).stream()
                 .flatMap(cause -> Stream.ofNullable(NEEDS.get(cause))
-                        .map(need -> new RefusedCall((NotHolderException) cause, need.lease, need.mayNeedOthers)))
+                        .map(need -> new RefusedCall(
+                                (NotHolderException) cause, need.lease, need.mayNeedOthers, need.nested)))
                 .findFirst();
     }
 
@@ -45,9 +47,9 @@ public record RefusedCall(NotHolderException exception, String lease, boolean ma
 
     /**
      * Whether the caller's container should follow the lease. With several leases, each instance could bind it to one that it
-     * doesn't hold, so redelivery is the better way to the leader.
+     * doesn't hold, so redelivery is the better way to the leader. A nested call says nothing about the listener's lease.
      */
     public boolean bindsContainer(boolean redeliversToOthers) {
-        return !(mayNeedOthers && redeliversToOthers);
+        return !nested && !(mayNeedOthers && redeliversToOthers);
     }
 }
