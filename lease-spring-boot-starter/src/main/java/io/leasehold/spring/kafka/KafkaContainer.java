@@ -165,8 +165,8 @@ final class KafkaContainer extends ListenerContainer implements ListenerOwner, D
             enter();
         } catch (NotHolderException refused) {
             if (LeaderContext.current().isWatched() && listeners().noneMatch(BatchMessageListener.class::isInstance)) {
-                // The container is being adopted. The error handler has to commit the poll's earlier records. A batch
-                // has none.
+                // The container is being adopted. The error handler has to commit the poll's earlier records, which
+                // only a record listener has.
                 throw refused;
             }
             throw new RefusedRecord(refused);

@@ -48,7 +48,7 @@ public final class Refusals {
         if (caller.worksFor(lease)) {
             return exception;
         }
-        // A container that another lease has adopted is at work, and still has to return its message.
+        // Also records a nested call, so that a container adopted by another lease returns its message.
         RefusedCall refusal = RefusedCall.of(exception, lease, haveSeveralLeases(throwing), caller.isAtWork());
         if (!caller.isAtWork()) {
             if (refusal.countsIfCaught()) {

@@ -80,7 +80,7 @@ final class StartupMethods {
         return eventTypesOf(method).<Class<?>>map(ResolvableType::toClass).toList();
     }
 
-    /** The types of which the method gets every event. */
+    /** The event types that the method listens to. Empty if it has a condition or a filter. */
     static Stream<ResolvableType> unconditionalEventsOf(LeaderOnlyMethod method) {
         EventListener listener = AnnotatedElementUtils.findMergedAnnotation(method.method(), EventListener.class);
         boolean chooses = listener == null

@@ -9,7 +9,7 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 
 /**
- * A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. The caller isn't work of that lease.
+ * A {@code @LeaderOnly} call that can't run on this instance, and the lease that it needs. It comes from outside that lease's work.
  *
  * @param mayNeedOthers whether methods of other leases throw too, so that the caller may need those as well
  * @param nested whether the caller is the work of another lease or of a partition
@@ -47,7 +47,7 @@ public record RefusedCall(NotHolderException exception, String lease, boolean ma
 
     /**
      * Whether the caller's container should follow the lease. With several leases, each instance could bind it to one that it
-     * doesn't hold, so redelivery is the better way to the leader. A nested call says nothing about the listener's lease.
+     * doesn't hold, so redelivery is the better way to the leader. A nested call doesn't show which lease the listener needs.
      */
     public boolean bindsContainer(boolean redeliversToOthers) {
         return !nested && !(mayNeedOthers && redeliversToOthers);
