@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.util.ReflectionTestUtils;
 
 /** This build continues from all recorded job records and stream positions, and the release continues from this build's.
@@ -71,6 +72,29 @@ class JobRecordsTest {
         assertThat(lead(Build.release(), directory, "02 03:00", "03 02:00"))
                 .filteredOn(run -> run.startsWith("cron"))
                 .containsExactly("cron " + at("03 02:00"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theHandOverOfAnUpgradeOrARollbackPassesItsTimeOn(boolean upgrade) throws Exception {
+        lead(upgrade ? Build.release() : Build.current(), directory, "01 00:00", "01 01:59");
+
+        assertThat(lead(upgrade ? Build.current() : Build.release(), directory, "01 02:01", "01 02:10"))
+                .containsOnlyOnce("withoutCatchUp " + at("01 02:00"));
+    }
+
+    /** The release writes nothing before a run, so a stop long before it leaves the same state as a crash during it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTimeThatTheReleaseMayHaveBegunDoesNotRunLate(boolean releaseHasLed) throws Exception {
+        lead(Build.current(), directory, "01 00:00", "01 00:10");
+        if (releaseHasLed) {
+            lead(Build.release(), directory, "01 00:10", "01 00:20");
+        }
+
+        assertThat(lead(Build.current(), directory, "01 02:01", "01 02:10"))
+                .filteredOn(run -> run.startsWith("withoutCatchUp"))
+                .hasSize(releaseHasLed ? 0 : 1);
     }
 
     private static List<String> caughtUp(String event, String time) {

@@ -4,61 +4,63 @@ import io.leasehold.Lease;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.internal.work.DueTimes;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.TaskScheduler;
-import org.springframework.scheduling.Trigger;
-import org.springframework.scheduling.support.SimpleTriggerContext;
 
-/** A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. Thread-safe. */
+/**
+ * A cron job without {@code catchUp}. The scheduler calls it on every instance, as it would without the starter. The leader
+ * records each time before its run begins, and a new leader runs the latest time that nobody began. Thread-safe.
+ */
 final class CronJob extends ScheduledJob {
     private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
     private static final String REMEDY = "To run it late, set catchUp in its @LeaderOnly";
 
+    /** How old a time may be when a new leader finds it, unless an orderly stop has passed it on. */
+    private static final Duration LATEST_START = Duration.ofMinutes(15);
+
     private final FirstTime firstTime;
 
-    /** The times of the calls that are postponed or running. */
+    /** Beside ShedLock, an instance without the starter may have run a time. */
+    private final boolean runsLate;
+
+    /** The times of the calls that are waiting or running. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
-    private final AtomicBoolean postponed = new AtomicBoolean();
+    /** The time of the call that has to wait. Later calls are skipped meanwhile, as Spring skips them during a run. */
+    private volatile @Nullable Instant postponed;
 
-    /** The first time that this instance has neither begun nor deliberately skipped. It counts only in {@link #dueIn}. */
-    private final AtomicReference<Instant> due = new AtomicReference<>(Instant.MIN);
-
-    private volatile @Nullable Lease dueIn;
-
-    /** The time that was postponed during the latest preparation, until that term's {@link #onTerm}. */
-    private final AtomicReference<@Nullable Instant> duringPreparation = new AtomicReference<>();
+    /** The term whose record the job has read. */
+    private volatile @Nullable Lease term;
 
     CronJob(JobControl control, FirstTime firstTime, TaskScheduler scheduler, Clock clock) {
         super(control, scheduler, clock);
         this.firstTime = firstTime;
+        this.runsLate = recorder.isStored()
+                && !MergedAnnotations.from(task.definition().method().method(), SearchStrategy.TYPE_HIERARCHY)
+                        .isPresent(SCHEDULER_LOCK);
     }
 
     void start() {
-        Trigger trigger = ((Schedule.Cron) control.schedule()).trigger();
-        scheduleOne(trigger, trigger.nextExecution(new SimpleTriggerContext(clock)));
+        scheduleAfter(clock.instant());
     }
 
     /**
      * Each time gets a task of its own, because a call can come early, late or not at all. The scheduler asks the task's trigger
      * again when it would ask Spring's trigger, and that schedules the next task.
      */
-    private synchronized void scheduleOne(Trigger trigger, @Nullable Instant time) {
-        if (time == null || timer.isCancelled()) {
+    private synchronized void scheduleAfter(Instant last) {
+        Instant time = control.schedule().first(last);
+        if (time.equals(Schedule.NEVER) || timer.isCancelled()) {
             timer.setNext(null, null);
             return;
         }
@@ -68,121 +70,149 @@ final class CronJob extends ScheduledJob {
                 return time;
             }
             if (!followed.getAndSet(true)) {
-                scheduleOne(trigger, trigger.nextExecution(context));
+                Instant ended = Objects.requireNonNullElseGet(context.lastCompletion(), clock::instant);
+                scheduleAfter(ended.isAfter(time) ? ended : time);
             }
             return null;
         }));
     }
 
-    /** During the preparation of a term, postpones the first call and skips the others, as Spring does during a run. */
     private void call(Instant time) {
-        CompletableFuture<Void> prepared = task.endOfPreparation();
-        if (prepared == null) {
-            called.add(time);
-            run(time);
-        } else if (!postponed.getAndSet(true)) {
-            duringPreparation.set(time);
-            called.add(time);
-            CompletableFuture<Void> unused = prepared.thenRun(() -> resume(time));
+        Instant waiting = postponed;
+        Lease current = term;
+        if (waiting != null) {
+            if (current != null) {
+                recorder.missed(current, control.schedule().first(waiting), "An earlier run still waits");
+            }
+            return;
         }
+        called.add(time);
+        if (isTermBeginning() || control.lateCalls().precede(time)) {
+            postponed = time;
+            control.lateCalls().add(time, () -> resume(time));
+        } else {
+            run(time);
+        }
+    }
+
+    /** Whether the listeners of {@code LeadershipAcquired} are running, or {@link #onTerm} is yet to follow them. */
+    private boolean isTermBeginning() {
+        return task.endOfPreparation() != null || (term == null && !task.isStandby());
     }
 
     private void resume(Instant time) {
-        postponed.set(false);
-        submit(time);
-    }
-
-    private void submit(Instant time) {
-        try {
-            Future<?> unused = scheduler.schedule(task.forScheduler(() -> run(time)), time);
-        } catch (RejectedExecutionException shuttingDown) {
-            // The record then shows the time as missed.
-            called.remove(time);
-        }
+        postponed = null;
+        run(time);
     }
 
     private void run(Instant time) {
-        boolean leads = !isCancelled() && !task.isStandby();
+        Lease leading = task.isStandby() ? null : term;
+        boolean announces = leading != null && isAboutToBegin(leading, time);
+        if (isTermBeginning() || (announces && !announce(Objects.requireNonNull(leading), time))) {
+            postponed = time;
+            control.lateCalls().retry(time, () -> resume(time));
+            return;
+        }
+        ScheduledRun run = control.withoutCatchUp(time, admitted -> true);
         try {
             if (!isCancelled()) {
-                control.runWithoutCatchUp(time, term -> {
-                    pass(time);
-                    return true;
-                });
+                control.run(run);
             }
         } finally {
-            if (leads) {
-                pass(time);
+            // A hand-over or a shutdown can begin between the record and the call.
+            if (announces && !run.hasBegun() && (task.isStandby() || isCancelled())) {
+                recorder.writer().takeBack(time);
             }
             called.remove(time);
         }
     }
 
-    /** Also passes the times since then, which Spring skips during a run. */
-    private void pass(Instant time) {
-        Instant now = clock.instant();
-        raiseDue(control.schedule().first(now.isAfter(time) ? now : time));
+    /** Whether the time is due, and nothing is known that would skip its call. A time in a pause is recorded as skipped. */
+    private boolean isAboutToBegin(Lease leading, Instant time) {
+        Instant due = recorder.dueIn(leading);
+        if (!runsLate || due == null || due.isAfter(time) || isCancelled()) {
+            return false;
+        }
+        if (control.isPaused()) {
+            recorder.writer().skip(leading, time);
+            return false;
+        }
+        return task.endOfRunningCall() == null
+                && !task.definition().lease().jobs().areHeldBack();
     }
 
-    private void raiseDue(Instant time) {
-        due.accumulateAndGet(time, BinaryOperator.maxBy(Comparator.naturalOrder()));
+    /** Returns whether the run may begin. Once no other leader would run the time, it no longer needs the record. */
+    private boolean announce(Lease leading, Instant time) {
+        return isTooLate(time) || recorder.writer().pass(leading, time);
+    }
+
+    private boolean isTooLate(Instant time) {
+        return clock.instant().isAfter(time.plus(LATEST_START));
     }
 
     @Override
-    public void onTerm(@Nullable Lease term) {
-        if (term == null || isCancelled()) {
+    public void onTerm(@Nullable Lease current) {
+        if (current != null && !isCancelled()) {
+            beginTerm(current);
+        }
+        term = current;
+    }
+
+    private void beginTerm(Lease current) {
+        Instant own = Stream.concat(called.stream(), Stream.ofNullable(timer.next()))
+                .min(Comparator.naturalOrder())
+                .orElse(Schedule.NEVER);
+        Instant missed = firstTime.missedBefore(own, current);
+        // Before the first epoch, the application was only starting.
+        if (missed != null && current.epoch() > 1) {
+            recorder.missed(current, missed, REMEDY);
+        }
+        JobRecord record = recorder.beginTerm(current, own, null);
+        if (record == null) {
             return;
         }
-        // If the preparation has failed, the postponed call may already have been skipped.
-        Instant own = Stream.of(duringPreparation.getAndSet(null), called.peek(), timer.next())
-                .flatMap(Stream::ofNullable)
-                .findFirst()
-                .orElse(Schedule.NEVER);
-        Instant missed = firstTime.missedBefore(own, term);
-        // Before the first epoch, the application was only starting.
-        if (missed != null && term.epoch() > 1) {
-            recorder.missed(term, missed, REMEDY);
-        }
-        JobRecord record = recorder.beginTerm(term, own, null);
-        Instant left = record == null ? null : leftByPredecessor(term, record, own);
+        Instant handedOver = runsLate ? DueTimes.leftTo(current, recorder.name(), clock.instant()) : null;
+        Instant left = leftByPredecessor(record, handedOver, own);
         Instant first = Objects.requireNonNullElse(left, own);
-        raiseDue(first);
-        dueIn = term;
-        if (record != null && record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
-            recorder.missed(term, record.next(), REMEDY);
+        recorder.beginAt(current, first);
+        if (record.next().isBefore(first) && record.next().isBefore(clock.instant())) {
+            recorder.missed(current, record.next(), REMEDY);
         }
         if (left != null) {
             called.add(left);
-            submit(left);
+            control.lateCalls().add(left, handedOver != null ? () -> run(left) : () -> runUnlessRenamed(current, left));
         }
     }
 
-    /** The last time that has passed during an orderly hand-over. Null if there is none, or this instance's own call is due. */
-    private @Nullable Instant leftByPredecessor(Lease term, JobRecord record, Instant own) {
+    /** The latest time that nobody has begun. Null if there is none, it is too old, or this instance's own call is due. */
+    private @Nullable Instant leftByPredecessor(JobRecord record, @Nullable Instant handedOver, Instant own) {
         Instant now = clock.instant();
-        if (!handsOver() || !own.isAfter(now)) {
-            return null;
-        }
-        Instant since = DueTimes.leftTo(term, recorder.name(), now);
-        if (since == null || since.isAfter(now)) {
+        Instant since = handedOver != null ? handedOver : record.due();
+        if (!runsLate || control.isPaused() || !own.isAfter(now) || since == null || since.isAfter(now)) {
             return null;
         }
         Instant time = control.schedule().latest(since, now);
-        return time.isBefore(record.next()) || time.equals(record.last()) ? null : time;
+        return time.isBefore(record.next()) || time.equals(record.last()) || (handedOver == null && isTooLate(time))
+                ? null
+                : time;
     }
 
-    /** Beside ShedLock, an instance without the starter may have run the time. */
-    private boolean handsOver() {
-        return recorder.isStored()
-                && !control.isPaused()
-                && !MergedAnnotations.from(task.definition().method().method(), SearchStrategy.TYPE_HIERARCHY)
-                        .isPresent(SCHEDULER_LOCK);
+    /** The record knows nothing of a leader that had the job under another name. Only now are all jobs registered. */
+    private void runUnlessRenamed(Lease current, Instant time) {
+        if (firstTime.ranUnderOtherName(current, time)) {
+            recorder.writer().skip(current, time);
+            called.remove(time);
+        } else {
+            run(time);
+        }
     }
 
     @Override
-    public DueTimes.@Nullable Due dueAfter(Lease term) {
-        Instant since = Objects.requireNonNull(due.get());
-        Instant until = clock.instant().plus(Terms.of(term).settings().ttl());
-        return term.equals(dueIn) && !since.isAfter(until) && handsOver() ? new DueTimes.Due(since, until) : null;
+    public DueTimes.@Nullable Due dueAfter(Lease ending) {
+        Instant since = recorder.dueIn(ending);
+        Instant until = clock.instant().plus(Terms.of(ending).settings().ttl());
+        return runsLate && since != null && !since.isAfter(until) && !control.isPaused()
+                ? new DueTimes.Due(since, until)
+                : null;
     }
 }

@@ -40,29 +40,35 @@ final class FirstTime {
         if (!isFirstTerm || !recorder.isStored() || !(schedule instanceof Schedule.Cron) || !time.isBefore(next)) {
             return null;
         }
-        Map<String, String> entries;
         try {
-            entries = new HashMap<>(RecordEntry.entries(term));
+            boolean isNew = !RecordEntry.entries(term).containsKey(RecordEntry.keyOf(recorder.name()));
+            return isNew && !ranUnderOtherName(term, time) ? time : null;
         } catch (NotHolderException termIsEnding) {
             hasLed = false;
             return null;
         }
-        if (entries.containsKey(RecordEntry.keyOf(recorder.name()))) {
-            return null;
-        }
-        jobs.names().stream().map(RecordEntry::keyOf).forEach(entries::remove);
-        if (hasCompletedIn(entries)) {
-            recorder.missed(
-                    term, time, "A removed job with the same schedule ran then, and may have been renamed to this one");
-            return null;
-        }
-        return time;
     }
 
-    private boolean hasCompletedIn(Map<String, String> entries) {
-        return entries.entrySet().stream()
+    /** Whether a job that this instance lacks has run for the time. If so, the time is reported as missed. */
+    boolean ranUnderOtherName(Lease term, Instant scheduled) {
+        Map<String, String> entries;
+        try {
+            entries = new HashMap<>(RecordEntry.entries(term));
+        } catch (NotHolderException termHasEnded) {
+            return false;
+        }
+        entries.remove(RecordEntry.keyOf(recorder.name()));
+        jobs.names().stream().map(RecordEntry::keyOf).forEach(entries::remove);
+        boolean ran = entries.entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith(RecordEntry.keyOf("")))
                 .flatMap(entry -> Stream.ofNullable(JobRecord.parse(entry.getValue())))
-                .anyMatch(record -> record.schedule().equals(schedule.id()) && record.hasCompleted(time));
+                .anyMatch(record -> record.schedule().equals(schedule.id()) && record.hasCompleted(scheduled));
+        if (ran) {
+            recorder.missed(
+                    term,
+                    scheduled,
+                    "A removed job with the same schedule ran then, and may have been renamed to this one");
+        }
+        return ran;
     }
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param failed whether that run has thrown an exception or rolled back
  * @param cause the class of that exception's root cause
  * @param requested the time in the last request of an operator whose run has ended
+ * @param due the first time that no leader has begun or deliberately skipped; null if the last leader didn't record that
  */
 record JobRecord(
         String schedule,
@@ -28,7 +29,8 @@ record JobRecord(
         @Nullable Instant last,
         boolean failed,
         @Nullable String cause,
-        @Nullable Instant requested) {
+        @Nullable Instant requested,
+        @Nullable Instant due) {
 
     /**
      * @param isExtra whether the run leaves the schedule as it is
@@ -49,7 +51,7 @@ record JobRecord(
             @Nullable Instant completed,
             @Nullable Instant last,
             boolean failed) {
-        this(schedule, updated, next, completed, last, failed, null, null);
+        this(schedule, updated, next, completed, last, failed, null, null, null);
     }
 
     /** Ignores unknown fields, so that a later release can add some. Returns null for a damaged record. */
@@ -68,7 +70,8 @@ record JobRecord(
                     optional(fields.get("last")),
                     Objects.equals(fields.get("failed"), "true"),
                     fields.get("cause"),
-                    optional(fields.get("requested")));
+                    optional(fields.get("requested")),
+                    optional(fields.get("due")));
         } catch (DateTimeException e) {
             return null;
         }
@@ -82,7 +85,7 @@ record JobRecord(
         return "schedule=" + schedule + ";updated=" + updated + ";next=" + next
                 + (completed == null ? "" : ";completed=" + completed)
                 + (last == null ? "" : ";last=" + last + ";failed=" + failed) + (cause == null ? "" : ";cause=" + cause)
-                + (requested == null ? "" : ";requested=" + requested);
+                + (requested == null ? "" : ";requested=" + requested) + (due == null ? "" : ";due=" + due);
     }
 
     boolean hasCompleted(Instant time) {
@@ -131,7 +134,16 @@ record JobRecord(
     }
 
     JobRecord withSchedule(String changed, Instant first, Instant now) {
-        return new JobRecord(changed, now, first, completed, last, failed, cause, requested);
+        return new JobRecord(changed, now, first, completed, last, failed, cause, requested, due);
+    }
+
+    JobRecord withDue(@Nullable Instant time) {
+        return new JobRecord(schedule, updated, next, completed, last, failed, cause, requested, time);
+    }
+
+    /** No time before the given one is left to the next leader. */
+    JobRecord withDueFrom(@Nullable Instant time) {
+        return time == null || (due != null && !due.isBefore(time)) ? this : withDue(time);
     }
 
     /** An extra run leaves the schedule as it is. */
@@ -149,18 +161,19 @@ record JobRecord(
         return after(repeats ? new Run(run.time, null, run.thrown) : run, next, completed, true, now);
     }
 
-    private JobRecord after(Run run, Instant due, @Nullable Instant done, boolean hasFailed, Instant now) {
+    private JobRecord after(Run run, Instant following, @Nullable Instant done, boolean hasFailed, Instant now) {
         String type = hasFailed && run.thrown != null
                 ? Causes.root(run.thrown).getClass().getName()
                 : null;
         return new JobRecord(
                 schedule,
                 now,
-                due,
+                following,
                 done,
                 run.time,
                 hasFailed,
                 type,
-                run.request == null ? requested : run.request.asOf);
+                run.request == null ? requested : run.request.asOf,
+                due);
     }
 }

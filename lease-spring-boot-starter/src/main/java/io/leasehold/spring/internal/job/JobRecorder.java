@@ -28,6 +28,7 @@ final class JobRecorder {
     private final RecordEntry entry;
     private final Schedule schedule;
     private final Mode mode;
+    private final boolean recordsBegins;
     private final Clock clock;
     private final RunCounts counts;
     private final RecordWriter writer;
@@ -44,6 +45,7 @@ final class JobRecorder {
         this.entry = entry;
         this.schedule = schedule;
         this.mode = mode;
+        this.recordsBegins = mode == Mode.RECORDED && schedule instanceof Schedule.Cron;
         this.clock = clock;
         this.counts = new RunCounts(name, limit);
         this.warnings = new RecordWarnings(name, clock);
@@ -75,9 +77,10 @@ final class JobRecorder {
         JobRecord opened = null;
         try {
             opened = open(current, first);
-            // An old record stays as it is. A write could fail the application's transactions, or hide a missed run.
+            // An old record isn't updated. Writes could fail the application's transactions, or hide a missed run.
             if (!isStored() && entry.existsFor(current, schedule)) {
                 warnings.oldRecord(current);
+                entry.forgetDueTime(current);
             }
             warnOfFutureRun();
             writer.beginTerm(current, () -> bringForward(early));
@@ -85,6 +88,21 @@ final class JobRecorder {
             warnings.unusableRecord(current, e);
         }
         return opened;
+    }
+
+    /** Follows {@link #beginTerm}. No time before the given one is due in this term, or left to the next one. */
+    void beginAt(Lease current, Instant first) {
+        try {
+            writer.beginTerm(current, () -> passBefore(first));
+        } catch (RuntimeException e) {
+            warnings.unusableRecord(current, e);
+        }
+    }
+
+    private synchronized boolean passBefore(Instant time) {
+        JobRecord before = latest();
+        record = passing(before, time);
+        return !record.equals(before);
     }
 
     private synchronized void warnOfFutureRun() {
@@ -125,7 +143,10 @@ final class JobRecorder {
         if (found == null && mode == Mode.CAUGHT_UP) {
             LOG.info("{}: the job {} is new, so no run before {} is caught up", current, name, first);
         }
-        return found != null ? found : new JobRecord(schedule.id(), clock.instant(), first, null, null, false);
+        if (found == null) {
+            return new JobRecord(schedule.id(), clock.instant(), first, null, null, false);
+        }
+        return recordsBegins ? found : found.withDue(null);
     }
 
     /** The record in memory is complete only if no other instance has led in between. */
@@ -137,9 +158,7 @@ final class JobRecorder {
     synchronized boolean isDone(Lease current, Instant time) {
         // A call can be admitted before beginTerm, and its run needs the record too.
         loadRecordOnce(current, time);
-        boolean done = mode == Mode.RECORDED
-                && schedule instanceof Schedule.Cron
-                && Objects.requireNonNull(inherited).hasCompleted(time);
+        boolean done = recordsBegins && Objects.requireNonNull(inherited).hasCompleted(time);
         if (done) {
             LOG.info("{}: the job {} has already run for {}, and is skipped", current, name, time);
         }
@@ -148,7 +167,26 @@ final class JobRecorder {
 
     /** Waits for other writes, which must not overwrite the record of this run. */
     void begin(Lease current, Instant time) {
-        writer.beginRun(current, () -> countBegin(time));
+        writer.beginRun(current, time, () -> countBegin(time));
+    }
+
+    /** Changes the first time that is left to the next leader. The write is left to the caller. */
+    synchronized void setDue(Instant time) {
+        record = latest().withDue(time);
+    }
+
+    /** Returns whether the time was still due. The write is left to the caller. */
+    boolean pass(Instant time) {
+        return recordsBegins && passBefore(schedule.first(time));
+    }
+
+    private JobRecord passing(JobRecord before, Instant due) {
+        return recordsBegins ? before.withDueFrom(due) : before;
+    }
+
+    /** The first time that this term has neither begun nor deliberately skipped. Null if it doesn't know. */
+    synchronized @Nullable Instant dueIn(Lease current) {
+        return current.equals(term) ? latest().due() : null;
     }
 
     private synchronized void countBegin(Instant time) {
@@ -209,9 +247,10 @@ final class JobRecorder {
             return failed;
         }
         if (committed) {
-            record = joined;
+            record = Objects.requireNonNull(joined).withDueFrom(latest().due());
         } else {
-            record = failed ? Objects.requireNonNull(record).withFailure(run, clock.instant()) : completed(run);
+            Instant now = clock.instant();
+            record = failed ? passing(latest().withFailure(run, now), following(run, now)) : completed(run);
         }
         return failed;
     }
@@ -223,8 +262,11 @@ final class JobRecorder {
         // An overtaken run changes only the field "updated", which later shows whether it has committed.
         return isOvertaken(time)
                 ? before.withSchedule(before.schedule(), before.next(), now)
-                : before.withCompletion(
-                        run, run.request() == null ? following(time, now) : schedule.after(time, now), now);
+                : passing(before.withCompletion(run, following(run, now), now), following(run, now));
+    }
+
+    private Instant following(JobRecord.Run run, Instant now) {
+        return run.request() == null ? following(run.time(), now) : schedule.after(run.time(), now);
     }
 
     /** Asynchronous runs can end in any order. */
@@ -274,9 +316,13 @@ final class JobRecorder {
         Instant now = clock.instant();
         Instant next = following(Objects.requireNonNull(skipped), now);
         skipped = null;
-        if (record != null && !record.failed() && next.isAfter(record.next())) {
-            record = record.withSchedule(record.schedule(), next, now);
-            writer.markChanged();
+        JobRecord before = record;
+        if (before != null) {
+            boolean moves = !before.failed() && next.isAfter(before.next());
+            record = passing(moves ? before.withSchedule(before.schedule(), next, now) : before, next);
+            if (!record.equals(before)) {
+                writer.markChanged();
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.support.CronExpression;
@@ -61,18 +62,18 @@ final class MethodSchedules {
         return numbers;
     }
 
-    /** With {@code catchUp}, a daily time is also due once on the days when the clocks change. */
+    /** A daily time is also due once on the days when the clocks change. */
     Schedule cron(CronTrigger trigger, ZoneId ofScheduler) {
         return new Schedule.Cron(
                 trigger,
                 ofScheduler,
-                method.catchUp() == null
-                        ? null
-                        : WallClockTimes.of(trigger.getExpression(), zoneOf(trigger, ofScheduler)));
+                zoneOf(trigger, ofScheduler)
+                        .map(zone -> WallClockTimes.of(trigger.getExpression(), zone))
+                        .orElse(null));
     }
 
     /** A trigger doesn't expose its zone, so this finds the annotation's zone that gives its times in winter and in summer. */
-    private ZoneId zoneOf(CronTrigger trigger, ZoneId ofScheduler) {
+    private Optional<ZoneId> zoneOf(CronTrigger trigger, ZoneId ofScheduler) {
         Schedule actual = new Schedule.Cron(trigger, ofScheduler);
         return annotations.stream()
                 .filter(each -> hasExpression(each, trigger.getExpression()))
@@ -84,8 +85,7 @@ final class MethodSchedules {
                     Schedule candidate = new Schedule.Cron(new CronTrigger(trigger.getExpression(), zone), zone);
                     return SEASONS.stream().allMatch(time -> actual.first(time).equals(candidate.first(time)));
                 })
-                .findFirst()
-                .orElse(ofScheduler);
+                .findFirst();
     }
 
     private boolean hasExpression(Scheduled annotation, String parsed) {

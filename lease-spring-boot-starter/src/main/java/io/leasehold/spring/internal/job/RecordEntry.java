@@ -109,7 +109,7 @@ final class RecordEntry {
                     found.schedule(),
                     next);
         }
-        return found.withSchedule(schedule.id(), next, now);
+        return found.withSchedule(schedule.id(), next, now).withDue(null);
     }
 
     private static @Nullable JobRecord parse(@Nullable String text) {
@@ -132,6 +132,14 @@ final class RecordEntry {
     boolean existsFor(Lease term, Schedule schedule) {
         JobRecord found = term.keepsState() ? parse(text(term)) : null;
         return found != null && found.schedule().equals(schedule.id());
+    }
+
+    /** Keeps a later leader from repeating the runs that this term won't record. */
+    void forgetDueTime(Lease term) {
+        JobRecord found = parse(text(term));
+        if (found != null && found.due() != null) {
+            write(term, found.withDue(null));
+        }
     }
 
     boolean holds(Lease term, JobRecord record) {

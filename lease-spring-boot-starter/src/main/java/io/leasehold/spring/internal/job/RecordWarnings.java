@@ -16,6 +16,7 @@ final class RecordWarnings {
     private final String name;
     private final Clock clock;
     private @Nullable Instant reported;
+    private @Nullable Instant waiting;
     private boolean warned;
     private boolean wasAhead;
 
@@ -28,6 +29,19 @@ final class RecordWarnings {
         if (!current.isSurrendering()) {
             LOG.warn("{}: the job {} can't use its record: {}", current, name, Failures.describe(failure));
         }
+    }
+
+    synchronized void waitingRun(Lease current, Instant time, RuntimeException failure) {
+        if (time.equals(waiting)) {
+            return;
+        }
+        waiting = time;
+        LOG.warn(
+                "{}: the run of the job {} for {} waits until its record can be written: {}",
+                current,
+                name,
+                time,
+                Failures.describe(failure));
     }
 
     void unrecordedRun(Lease current, Instant time, boolean isRetried, RuntimeException failure) {

@@ -4,6 +4,7 @@ import io.leasehold.Lease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.work.LeaseJobs;
 import io.leasehold.spring.internal.work.RecordBatch;
+import java.time.Instant;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -55,11 +56,46 @@ final class RecordWriter implements LeaseJobs.Recorder {
         }
     }
 
-    /** Writes a first record that still waits for its batch, and then begins the run before any other write. */
-    void beginRun(Lease current, Runnable begin) {
+    /**
+     * Stores that a cron time is no longer due, so that the next leader can tell a run that was cut off from one that never
+     * began. Returns false if the write has failed. The time then stays due.
+     */
+    boolean pass(Lease current, Instant time) {
+        writing.lock();
+        try {
+            if (job.pass(time)) {
+                store(current);
+            }
+            return true;
+        } catch (RuntimeException e) {
+            job.setDue(time);
+            warnings.waitingRun(current, time, e);
+            return false;
+        } finally {
+            writing.unlock();
+        }
+    }
+
+    /** Undoes {@link #pass} for a run that hasn't begun after all. The end of the term writes the record. */
+    void takeBack(Instant time) {
+        job.setDue(time);
+        markChanged();
+    }
+
+    /** Stores that a time was deliberately skipped, now or with a retry. */
+    void skip(Lease current, Instant time) {
+        if (job.pass(time)) {
+            markChanged();
+            awaitsBatch = false;
+            storeAgain(current);
+        }
+    }
+
+    /** Writes a record that waits for its batch or still has the time as due, and then begins the run before any other write. */
+    void beginRun(Lease current, Instant time, Runnable begin) {
         whileWriting(() -> {
             try {
-                if (awaitsBatch && job.isIdleIn(current)) {
+                if (job.pass(time) || (awaitsBatch && job.isIdleIn(current))) {
                     store(current);
                 }
             } catch (RuntimeException e) {

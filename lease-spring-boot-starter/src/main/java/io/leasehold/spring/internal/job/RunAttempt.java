@@ -35,6 +35,9 @@ public final class RunAttempt {
     /** Whether the method has returned in that transaction. */
     private volatile boolean returned;
 
+    /** What the method's latest call has thrown. Advice around the method may swallow it. */
+    private volatile @Nullable Throwable methodFailure;
+
     private volatile boolean succeeded;
     private volatile boolean failedByStore;
 
@@ -60,7 +63,8 @@ public final class RunAttempt {
         Throwable thrown = null;
         try {
             Object result = invocation.proceed();
-            threw = !returned && wasInterrupted(term);
+            thrown = methodFailure;
+            threw = thrown != null || (!returned && wasInterrupted(term));
             return result;
         } catch (Throwable failure) {
             thrown = failure;
@@ -80,6 +84,16 @@ public final class RunAttempt {
 
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
     public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+        methodFailure = null;
+        try {
+            return invokeAndJoin(term, invocation);
+        } catch (Throwable failure) {
+            methodFailure = failure;
+            throw failure;
+        }
+    }
+
+    private @Nullable Object invokeAndJoin(Lease term, MethodInvocation invocation) throws Throwable {
         if (storeFailures != null) {
             storeFailures.methodBegins();
         }

@@ -100,6 +100,7 @@ public final class LeaseJobs {
     }
 
     private final Map<String, Entry> jobs = new ConcurrentSkipListMap<>();
+    private final LateRuns lateRuns = new LateRuns();
     private volatile Future<?> write = CompletableFuture.completedFuture(null);
     private volatile @Nullable Lease term;
     private volatile boolean heldBack;
@@ -116,6 +117,10 @@ public final class LeaseJobs {
         jobs.put(unique, job);
         job.onTerm(term);
         return job;
+    }
+
+    public LateRuns lateRuns() {
+        return lateRuns;
     }
 
     /** Whether a test has made the jobs skip the calls of their scheduler. */
@@ -174,14 +179,15 @@ public final class LeaseJobs {
     }
 
     /**
-     * Writes the records of the jobs that are new or changed in this term, in one commit. To be called after the last
-     * {@link #add} of a series. May block, and doesn't throw.
+     * Writes the records of the jobs that are new or changed in this term, in one commit, and starts the late
+     * runs. To be called after the last {@link #add} of a series. May block, and doesn't throw.
      */
     public void writeFirstRecords() {
         Lease current = term;
         if (current != null) {
             writeFirstRecords(current);
         }
+        lateRuns.start();
     }
 
     private void writeFirstRecords(Lease current) {
@@ -211,8 +217,9 @@ public final class LeaseJobs {
         DueTimes.store(ending, byJob);
     }
 
-    /** Calls {@link #writeRecords} for the current term, on a worker. To be called periodically. */
+    /** Calls {@link #writeRecords} for the current term, on a worker, and starts late runs. To be called periodically. */
     public void writeRecordsOn(Executor workers) {
+        lateRuns.start();
         Lease current = term;
         if (current != null
                 && jobs.values().stream().anyMatch(job -> job.recorder().isUnwritten())

@@ -148,7 +148,7 @@ class CatchUpJobTest {
     void addingOrLengtheningCatchUpRunsATimeThatWasAlreadyReportedAsMissed(Class<?> before, CapturedOutput log) {
         cluster.set("late=1m");
         cluster.lead("01 01:00", before).stop();
-        cluster.lead("01 02:03", before).runUntil("01 03:00").stop();
+        cluster.lead("01 02:16", before).runUntil("01 03:00").stop();
         assertThat(log).contains("has no completed run for 2030-06-01T02:00:00Z");
         assertThat(cluster.runs()).isEmpty();
 

@@ -33,18 +33,32 @@ class DaylightSavingTest {
         }
     }
 
+    static class WithoutCatchUp extends WithWork {
+        @LeaderOnly
+        @Scheduled(cron = "0 30 2 * * *", zone = "${zone:Europe/Berlin}")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    private Class<?> job = Nightly.class;
+
     private Instance lead(Instant time, String zone) {
-        return cluster.start(new ManualScheduler(TestClock.stoppedAt(time), ZoneId.of(zone)), Nightly.class)
+        return cluster.start(new ManualScheduler(TestClock.stoppedAt(time), ZoneId.of(zone)), job)
                 .awaitLeading();
     }
 
     @ParameterizedTest
     @CsvSource({
-        "Europe/Berlin, UTC, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
-        "'', Europe/Berlin, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
-        "Europe/Berlin, UTC, 2030-10-27T00:30:00Z, 2030-10-28T01:30:00Z"
+        "true, Europe/Berlin, UTC, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "true, '', Europe/Berlin, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "true, Europe/Berlin, UTC, 2030-10-27T00:30:00Z, 2030-10-28T01:30:00Z",
+        "false, Europe/Berlin, UTC, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "false, '', Europe/Berlin, 2030-03-31T01:00:00Z, 2030-04-01T00:30:00Z",
+        "false, Europe/Berlin, UTC, 2030-10-27T00:30:00Z, 2030-10-28T01:30:00Z"
     })
-    void aJobWithCatchUpRunsOnceOnEachDay(String zone, String ofScheduler, Instant first, Instant second) {
+    void aJobRunsOnceOnEachDay(boolean catchUp, String zone, String ofScheduler, Instant first, Instant second) {
+        job = catchUp ? Nightly.class : WithoutCatchUp.class;
         cluster.set("zone=" + zone);
         Instance old = lead(first.minusSeconds(7200), ofScheduler);
         old.scheduler().runUntil(first.plusSeconds(2400));

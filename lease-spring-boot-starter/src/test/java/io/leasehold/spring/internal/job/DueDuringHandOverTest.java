@@ -8,8 +8,6 @@ import io.leasehold.spring.internal.job.NightlyJobs.Cron;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A cron job without {@code catchUp} is due at 02:00, while the leader stops. The ttl is an hour. */
 @NullMarked
@@ -106,15 +104,11 @@ class DueDuringHandOverTest {
         assertThat(cluster.attempts()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void afterATtlOrAnotherEpochItIsMissed(boolean late) {
+    @Test
+    void afterATtlItIsMissed() {
         leadUntil("01 01:59:59").stop();
-        if (!late) {
-            cluster.expireLease();
-        }
 
-        Instance next = cluster.lead(late ? "01 03:00" : "01 02:01", Cron.class).runUntil("01 04:00");
+        Instance next = cluster.lead("01 03:00", Cron.class).runUntil("01 04:00");
 
         assertThat(cluster.attempts()).isEmpty();
         assertThat(next.job().missed()).isOne();

@@ -139,11 +139,22 @@ public final class JobCluster implements AutoCloseable {
 
     /** Runs the first leader until a time, and replaces it in the middle of a run. It writes nothing more, as after a crash. */
     public void killInRun(Instance leader, String time) {
-        long next = leader.lease().requireEpoch() + 1;
-        inEachRun(() -> leader.context().getBean(StateStore.class).open(next, "successor", "jdbc:lease/jobs"));
+        inEachRun(() -> fenceOff(leader));
         leader.runUntil(time).stop();
         inEachRun(() -> {});
         expireLease();
+    }
+
+    /** Replaces a leader between its runs. It writes nothing more, as after a crash. */
+    public void kill(Instance leader) {
+        fenceOff(leader);
+        leader.stop();
+        expireLease();
+    }
+
+    private static void fenceOff(Instance leader) {
+        long next = leader.lease().requireEpoch() + 1;
+        leader.context().getBean(StateStore.class).open(next, "successor", "jdbc:lease/jobs");
     }
 
     /** Ends a connection on the server's side, as a restart of the database does. */

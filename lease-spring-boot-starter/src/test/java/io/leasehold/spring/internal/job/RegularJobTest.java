@@ -121,7 +121,7 @@ class RegularJobTest {
     void aMissedTimeIsReportedAndNotRun(CapturedOutput log) {
         cluster.lead("01 01:00", Nightly.class).runUntil("01 02:00").stop();
 
-        Instance next = cluster.lead("02 02:01", Nightly.class).runUntil("02 03:00");
+        Instance next = cluster.lead("02 02:16", Nightly.class).runUntil("02 03:00");
 
         assertThat(log).contains("the job job.run has no completed run for 2030-06-02T02:00:00Z");
         assertThat(next.job())
@@ -156,7 +156,7 @@ class RegularJobTest {
     void aFirstTimeThatPassesWithoutALeaderIsReported() {
         cluster.lead("01 01:00", Nightly.class).stop();
 
-        assertThat(cluster.lead("01 02:01", Nightly.class).job().missed()).isOne();
+        assertThat(cluster.lead("01 02:16", Nightly.class).job().missed()).isOne();
     }
 
     @ParameterizedTest
@@ -165,7 +165,7 @@ class RegularJobTest {
         cluster.set(property);
         Instance leader = cluster.lead("01 01:00", Nightly.class);
 
-        leader.rest().runUntil("01 02:00:05").resume().rest().resume();
+        leader.rest().runUntil("01 02:16").resume().rest().resume();
 
         assertThat(leader.job().missed()).isOne();
     }

@@ -109,14 +109,24 @@ class UnrecordedJobTest {
 
     /** Applications turn the records off because their writes fail transactions at repeatable read. */
     @Test
-    void anOldRecordIsNotWrittenEvenAtAHandOver() {
-        Instance recorded = cluster.lead("01 00:00", Cron.class).runUntil("01 03:00");
-        Map<String, String> before = recorded.stored();
-        recorded.stop();
-        cluster.set("lease.job-records=false");
+    void anOldRecordIsNotWrittenAfterTheStartOfTheFirstTerm() {
+        recordTheFirstDay();
+        Instance leader = cluster.lead("02 00:00", Cron.class);
+        Map<String, String> before = leader.stored();
 
-        Instance leader = cluster.lead("02 00:00", Cron.class).runUntil("03 03:00");
+        leader.runUntil("03 03:00").rest().resume();
 
         assertThat(leader.rest().stored()).isEqualTo(before);
+    }
+
+    @Test
+    void anUnrecordedRunIsNotRepeatedOnceTheRecordsAreOnAgain() {
+        recordTheFirstDay();
+        Instance unrecorded = cluster.lead("02 00:00", Cron.class);
+        cluster.set("lease.job-records=true");
+
+        replace(unrecorded, "02 02:01", Cron.class).runUntil("02 03:00");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("02 02:00"));
     }
 }
