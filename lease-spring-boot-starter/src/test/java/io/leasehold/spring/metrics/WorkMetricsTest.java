@@ -170,10 +170,10 @@ class WorkMetricsTest {
     void aMissedRunIsCountedAndOverdue() {
         cluster.lead("01 01:00", Nightly.class).runUntil("01 02:00").stop();
 
-        bind(cluster.lead("02 02:01", Nightly.class));
+        bind(cluster.lead("02 02:20", Nightly.class));
 
         assertThat(value("lease.job.missed")).isOne();
-        assertThat(value("lease.job.overdue")).isEqualTo(60);
+        assertThat(value("lease.job.overdue")).isEqualTo(1200);
     }
 
     @Test

@@ -178,7 +178,7 @@ final class Checker {
             for (int time = Work.JOB_PERIOD; time < history.now; time += Work.JOB_PERIOD) {
                 boolean led = history.isLed(work, time - 1) && history.isLed(work, time);
                 require(
-                        !led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time),
+                        !led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time) || hasWaited(work, attempts, time),
                         "Progress: %s hasn't run at %d",
                         work,
                         time);
@@ -287,6 +287,18 @@ final class Checker {
                     .count();
             require(offers <= 3 * failures, "Progress: failing work has ended %d terms of %s", offers, lease);
         }
+    }
+
+    /** A run waits for its record during an outage, and for the late runs of a new leader. */
+    private boolean hasWaited(Work work, List<Attempt> attempts, int time) {
+        Set<Choice> outages = Set.of(Choice.SHORT_OUTAGE, Choice.LONG_OUTAGE, Choice.DRAINING_OUTAGE);
+        int limit = 10;
+        if (!IntStream.rangeClosed(time, time + limit).allMatch(second -> history.isLed(work, second))) {
+            return history.during(outages, time, time);
+        }
+        boolean isNewLeader = !IntStream.range(Math.max(0, time - limit), time).allMatch(second -> history.isLed(work, second));
+        return (isNewLeader || history.during(outages, time, time))
+                && attempts.stream().anyMatch(attempt -> attempt.unit == time);
     }
 
     private static boolean isRunning(List<Attempt> attempts, int time) {
