@@ -240,7 +240,7 @@ public final class LeaderLease implements AutoCloseable {
                 settings.name(),
                 epoch,
                 term.drainLimit());
-        term.drain(SurrenderReason.STEPPED_DOWN);
+        term.handOver(SurrenderReason.STEPPED_DOWN);
         return true;
     }
 

@@ -299,20 +299,20 @@ public final class Election {
     }
 
     public void stepDown() {
-        drain(SurrenderReason.STEPPED_DOWN);
+        handOver(SurrenderReason.STEPPED_DOWN);
     }
 
     /** Steps down and stops contending. Returns at once; later steps complete the close. */
     public void close() {
         closing = true;
-        drain(SurrenderReason.CLOSED);
+        handOver(SurrenderReason.CLOSED);
         wake();
     }
 
-    private void drain(SurrenderReason reason) {
+    private void handOver(SurrenderReason reason) {
         Term term = term();
         if (term != null) {
-            term.drain(reason);
+            term.handOver(reason);
         }
     }
 

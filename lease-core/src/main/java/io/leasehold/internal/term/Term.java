@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,8 @@ public final class Term implements StateOwner {
     private final AtomicReference<TermStatus> status;
     private final CompletableFuture<Void> surrendering = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final AtomicReference<@Nullable Moment> handOverBegun = new AtomicReference<>();
+    private volatile Consumer<SurrenderReason> beforeDrain = this::drain;
     private volatile Duration drainLimit;
     private final AtomicReference<Duration> drainCap = new AtomicReference<>(ChronoUnit.FOREVER.getDuration());
     private volatile @Nullable RunningCalls work;
@@ -179,6 +182,34 @@ public final class Term implements StateOwner {
         return isHeld() && transitionFrom(Stage.HELD, Stage.DRAINING, reason);
     }
 
+    /** Begins an orderly hand-over: a close or a step-down. The term drains at once, unless {@link #deferDrain} was called. */
+    public void handOver(SurrenderReason reason) {
+        if (!isSurrendering()) {
+            handOverBegun.compareAndSet(null, clock.now());
+            beforeDrain.accept(reason);
+        }
+    }
+
+    /**
+     * Keeps the term in the stage HELD during the first part of a hand-over. Any other cause still drains or ends it at once.
+     *
+     * @param wait called by each {@link #handOver}. It must not block, and has to drain the term within the {@link #drainLimit()}
+     */
+    public void deferDrain(Consumer<SurrenderReason> wait) {
+        beforeDrain = wait;
+    }
+
+    /** Whether an orderly hand-over has begun, or the term has surrendered. */
+    public boolean isHandingOver() {
+        return handOverBegun.get() != null || isSurrendering();
+    }
+
+    /** The time since the first {@link #handOver}; zero before then. */
+    public Duration sinceHandOverBegan() {
+        Moment begun = handOverBegun.get();
+        return Duration.ofNanos(begun == null ? 0 : clock.elapsedNsSince(begun));
+    }
+
     /**
      * Drains the term because part of its work keeps failing. Unlike a step-down, it leaves the lease to other instances for only
      * two renew intervals. Returns false if the term was already draining or over, or if offers are paused.
@@ -255,7 +286,7 @@ public final class Term implements StateOwner {
         return first.compareTo(second) <= 0 ? first : second;
     }
 
-    /** For how long the lease is renewed while the work stops, counted from the surrender. */
+    /** For how long the lease is renewed while the work stops, counted from the hand-over or else the surrender. */
     public Duration drainLimit() {
         return shorter(drainLimit, Objects.requireNonNull(drainCap.get()));
     }
@@ -339,7 +370,9 @@ public final class Term implements StateOwner {
 
     /** Whether the renewals have ended, even if the work is still running. See {@link #drainLimit()} and {@link #watch}. */
     public boolean drainLimitPassed() {
-        return surrenderedFor(drainLimit()) || (wasForcedByAStore() && isStuck());
+        return surrenderedFor(drainLimit())
+                || sinceHandOverBegan().compareTo(drainLimit()) > 0
+                || (wasForcedByAStore() && isStuck());
     }
 
     private boolean surrenderedFor(Duration time) {

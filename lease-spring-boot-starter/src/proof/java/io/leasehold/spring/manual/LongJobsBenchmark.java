@@ -69,7 +69,7 @@ class LongJobsBenchmark {
     /** The single lease is the baseline. */
     @ParameterizedTest
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    @CsvSource({"ONE_LEASE, jdbc", "JOB_MOVED, jdbc", "JOB_MOVED, file"})
+    @CsvSource({"ONE_LEASE, jdbc", "LONG_RUNNING, jdbc", "JOB_MOVED, jdbc", "JOB_MOVED, file"})
     void rollingUpdate(Step step, String store, @TempDir Path directory) throws Exception {
         Process leader = start(step, store, directory);
         start(step, store, directory);
@@ -135,14 +135,13 @@ class LongJobsBenchmark {
             };
             Step step = Step.valueOf(args[0]);
             var service = ReportingService.of(step, args[1], Path.of(args[2]), args[3])
-                    .sources(JobThreads.class)
                     .properties("spring.lifecycle.timeout-per-shutdown-phase=" + TIMEOUT)
                     .initializers(beans)
                     .run();
             System.out.println(READY);
             System.in.transferTo(OutputStream.nullOutputStream());
             service.getBean(
-                            step == Step.ONE_LEASE ? "leasehold.leaderLifecycle" : "leasehold.reports.leaderLifecycle",
+                            step.hasOneLease() ? "leasehold.leaderLifecycle" : "leasehold.reports.leaderLifecycle",
                             LeaderLifecycle.class)
                     .runJob("reports.send");
         }

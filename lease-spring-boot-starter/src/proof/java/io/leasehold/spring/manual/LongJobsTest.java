@@ -8,6 +8,8 @@ import com.google.cloud.spring.pubsub.core.PubSubTemplate;
 import io.leasehold.Requirements;
 import io.leasehold.TestClock;
 import io.leasehold.internal.Workers;
+import io.leasehold.internal.term.Term;
+import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.ScheduledTime;
@@ -41,7 +43,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Follows job-recipes.md with its own configurations and commands, in rolling updates. The test moves the jobs' clock. */
+/** Follows long-jobs.md with its own configurations and commands, in rolling updates. The test moves the jobs' clock. */
 @NullMarked
 @Tag("servers")
 @ParameterizedClass
@@ -122,6 +124,31 @@ class LongJobsTest {
         reportEnds.complete(true);
         shutdown.join();
         awaitLeading("reports");
+        workAt("01 02:05");
+        assertThat(nights).containsExactly(at("01 02:00"));
+        assertThat(ReportingService.done(jdbc, "report")).containsExactly(1L);
+    }
+
+    @Test
+    void theLeadersOtherWorkGoesOnWhileAShutdownWaitsForTheLongJob() {
+        start(Step.LONG_RUNNING);
+        Term term = Terms.of(awaitLeading("orders").lease().current().orElseThrow());
+        start(Step.LONG_RUNNING);
+        var old = instances.getFirst();
+        ManualScheduler scheduler = old.getBean(ManualScheduler.class);
+        MockPubSub pubSub = old.getBean(MockPubSub.class);
+        reportEnds = new CompletableFuture<>();
+        clock.skipTo(at("01 02:00"));
+        await().until(() -> !scheduler.dispatchNext(Workers.SHARED) && !nights.isEmpty());
+
+        CompletableFuture<Void> shutdown = CompletableFuture.runAsync(old::close, Workers.SHARED);
+        await().until(term::isHandingOver);
+        assertThat(pubSub.deliver("orders", ReportingService.message(1))).isEqualTo("ack");
+        assertThat(shutdown).isNotDone();
+
+        reportEnds.complete(true);
+        shutdown.join();
+        instances.removeFirst();
         workAt("01 02:05");
         assertThat(nights).containsExactly(at("01 02:00"));
         assertThat(ReportingService.done(jdbc, "report")).containsExactly(1L);

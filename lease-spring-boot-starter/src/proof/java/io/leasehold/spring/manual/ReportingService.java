@@ -24,20 +24,25 @@ import org.springframework.transaction.annotation.Transactional;
 @EnableAutoConfiguration
 @EnableScheduling
 class ReportingService {
-    static final Page RECIPE = Manual.page("job-recipes.md");
+    static final Page RECIPE = Manual.page("long-jobs.md");
     static final String TABLE =
             "create table done (id bigserial, work text, number bigint, at timestamptz default clock_timestamp())";
 
     /** The releases of the service on its way through the recipe. */
     enum Step {
         ONE_LEASE,
+        LONG_RUNNING,
         TWO_LEASES,
-        JOB_MOVED
+        JOB_MOVED;
+
+        boolean hasOneLease() {
+            return this == ONE_LEASE || this == LONG_RUNNING;
+        }
     }
 
     /** Takes the configuration from the manual. The caller adds the scheduler, Pub/Sub and the {@link ReportWriter}. */
     static SpringApplicationBuilder of(Step step, String store, Path directory, String database) {
-        String yaml = (step == Step.ONE_LEASE ? Manual.readme() : RECIPE)
+        String yaml = (step.hasOneLease() ? Manual.readme() : RECIPE)
                 .code("yaml", store + ":")
                 .replace("/mnt/shared", directory.toString());
         ApplicationContextInitializer<GenericApplicationContext> release = context -> {
@@ -46,10 +51,14 @@ class ReportingService {
                     .getPropertySources()
                     .addFirst(
                             Applications.properties(Manual.page("operations.md").code("yaml", "UNRESTRICTED")));
-            Class<?> job = step == Step.JOB_MOVED ? Reports.class : ReportsOnOrders.class;
+            Class<?> job = switch (step) {
+                case ONE_LEASE, TWO_LEASES -> ReportsOnOrders.class;
+                case LONG_RUNNING -> NightlyReports.class;
+                case JOB_MOVED -> Reports.class;
+            };
             context.registerBean("reports", job);
             context.registerBean("orderReader", QuickJob.class);
-            if (step == Step.ONE_LEASE) {
+            if (step.hasOneLease()) {
                 context.registerAlias("leasehold.leaderState", "orders");
             }
         };
@@ -66,7 +75,6 @@ class ReportingService {
     }
 
     @Bean
-    @LeaderOnly("orders")
     PubSubListenerContainer orderMessages(PubSubTemplate template, JdbcTemplate jdbc) {
         return new PubSubListenerContainer(
                 template, "orders", Order.class, order -> insert(jdbc, "message", order.number()));
@@ -93,7 +101,7 @@ class ReportingService {
             this.state = state;
         }
 
-        @LeaderOnly("orders")
+        @LeaderOnly
         @Scheduled(fixedDelay = 5000)
         @Transactional
         void readOrders() {
@@ -110,7 +118,7 @@ class ReportingService {
             body = new Reports(writer, state);
         }
 
-        @LeaderOnly(value = "orders", catchUp = "6h")
+        @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
         @Transactional
         void send() {

@@ -19,7 +19,7 @@ class Reports {
         this.state = state;
     }
 
-    @LeaderOnly(value = "reports", catchUp = "6h")
+    @LeaderOnly(value = "reports", longRunning = true, catchUp = "6h")
     @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
     @Transactional
     void send() {

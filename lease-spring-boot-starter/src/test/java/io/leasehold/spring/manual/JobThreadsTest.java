@@ -61,13 +61,13 @@ class JobThreadsTest {
             assertThat(warnings(log))
                     .hasSize(4)
                     .allSatisfy(line -> assertThat(line)
-                            .contains("WARN", "the job quick.", "[slow.run]", "bean named taskScheduler"));
+                            .contains("WARN", "the job quick.", "[slow.run]", "longRunning = true"));
         });
     }
 
     @Test
-    void withTheManualsSchedulerTheOtherJobsGoOn(CapturedOutput log) {
-        whileBlocked(service.withBean("slow", OnTheLeader.class).withUserConfiguration(JobThreads.class), context -> {
+    void withLongRunningTheOtherJobsGoOn(CapturedOutput log) {
+        whileBlocked(service.withBean("slow", LongRunning.class), context -> {
             LeaderLifecycle leader = context.getBean(LeaderLifecycle.class);
             for (int round = 0; round < 4; round++) {
                 List<JobStatus> before = leader.jobs();
@@ -159,6 +159,13 @@ class JobThreadsTest {
         @Scheduled(fixedRate = 30)
         void run() {
             blocker.block();
+        }
+    }
+
+    @LeaderOnly(longRunning = true)
+    static class LongRunning extends Everywhere {
+        LongRunning(Blocker blocker) {
+            super(blocker);
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.container;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -44,10 +45,21 @@ public final class EarlyStop implements SmartLifecycle {
 
     private CompletableFuture<Void> closeLeases() {
         running = false;
-        ContextLeases found = context.isClosed() ? null : leases.getIfUnique();
-        closed = found == null ? List.of() : found.closeLeases();
+        if (closed.isEmpty()) {
+            closeIf(_ -> true);
+        }
         return CompletableFuture.allOf(
                 closed.stream().map(ManagedLease::closeAsync).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Closes the leases ahead of this bean's phase if a long job is running, and waits for that job. */
+    void awaitLongRuns() {
+        closeIf(ContextLeases::hasLongRuns);
+    }
+
+    private void closeIf(Predicate<ContextLeases> condition) {
+        ContextLeases found = context.isClosed() ? null : leases.getIfUnique();
+        closed = found != null && condition.test(found) ? found.closeLeases() : List.of();
     }
 
     @Override

@@ -167,7 +167,8 @@ public final class GroupReport {
         if (!awaited.isEmpty() && progress.becomesSlow()) {
             LOG.info(
                     "Lease {}, epoch {}: the stop is waiting for {}. Any other work of this lease waits too, on all"
-                            + " instances. If a long job shares this lease, give it its own",
+                            + " instances. If that is a long job, set @LeaderOnly(longRunning = true), and keep the"
+                            + " shutdown timeouts above its duration",
                     ending.name(),
                     ending.epoch(),
                     awaited);

@@ -11,6 +11,7 @@ import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenerStopPolicy;
 import io.leasehold.spring.internal.runtime.Candidacy;
+import io.leasehold.spring.internal.runtime.DefaultLease;
 import io.leasehold.spring.internal.runtime.LeaseRuntime;
 import io.leasehold.spring.internal.runtime.ShutdownRenewals;
 import io.leasehold.spring.internal.runtime.StopTimeouts;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +73,9 @@ public final class ManagedLease {
     private final ApplicationContext context;
     private final LeadershipEvents events;
     private final ShutdownRenewals renewals;
+    private final Duration phaseTimeout;
     private final boolean candidate;
+    private final boolean isDefault;
 
     private volatile ListenerStopPolicy onListenerStop = ListenerStopPolicy.WARN;
     /** The state changes only under this object's lock. */
@@ -83,6 +87,10 @@ public final class ManagedLease {
     private volatile boolean watches;
     private volatile @Nullable Lease surrendered;
     private volatile long acquiredNs;
+    private volatile @Nullable FirstStage firstStage;
+
+    /** For how long the context has waited for long jobs before it began to stop its beans. */
+    private volatile Duration stopDelay = Duration.ZERO;
 
     /** The term whose pauses haven't been compared with the work yet. */
     private volatile @Nullable Lease unchecked;
@@ -102,6 +110,8 @@ public final class ManagedLease {
         this.preparation = new TermPreparation(runtime);
         this.group = new ContainerGroup(lease, startAttempts, preparation, runtime);
         this.context = context;
+        this.phaseTimeout = phaseTimeout;
+        this.isDefault = DefaultLease.isNamed(lease.settings().name(), context.getEnvironment());
         this.candidate = Candidacy.isCandidate(context);
         if (Candidacy.startsPaused(context)) {
             group.admission().pauses().startPaused();
@@ -119,7 +129,7 @@ public final class ManagedLease {
     }
 
     public LeaseWork work() {
-        return new LeaseWork(name(), lease.keepsState(), group.admission(), group.counts(), jobs, runtime);
+        return new LeaseWork(name(), isDefault, lease.keepsState(), group.admission(), group.counts(), jobs, runtime);
     }
 
     public WorkOperations operations() {
@@ -179,6 +189,7 @@ public final class ManagedLease {
 
     private synchronized void reopen() {
         closed = new CompletableFuture<>();
+        stopDelay = Duration.ZERO;
         state = State.STARTED;
     }
 
@@ -242,6 +253,9 @@ public final class ManagedLease {
 
     public void onAcquired(Lease term) {
         Terms.of(term).watch(calls());
+        FirstStage stage = new FirstStage(Terms.of(term), group.admission().longRuns(), runtime, phaseTimeout);
+        firstStage = stage;
+        Terms.of(term).deferDrain(stage::begin);
         acquiredNs = runtime.nowNs();
         surrendered = null;
         unchecked = term;
@@ -297,6 +311,14 @@ public final class ManagedLease {
         return closeAsync(runtime.workers());
     }
 
+    /** Like {@link #closeAsync()}, but the time that the context has waited for long jobs counts towards Spring's timeout. */
+    public CompletableFuture<Void> closeInPhase() {
+        long leftNs = TimeUnit.NANOSECONDS.convert(phaseTimeout.minus(stopDelay));
+        return stopDelay.isZero()
+                ? closeAsync()
+                : closeAsync().copy().completeOnTimeout(null, leftNs, TimeUnit.NANOSECONDS);
+    }
+
     CompletableFuture<Void> closeAsync(Executor workers) {
         CompletableFuture<Void> done;
         synchronized (this) {
@@ -337,6 +359,16 @@ public final class ManagedLease {
             state = State.CLOSED;
         }
         done.complete(null);
+    }
+
+    /** To be called after {@link #closeAsync()}. Returns whether the hand-over has waited for long jobs. */
+    boolean awaitLongRuns() {
+        FirstStage stage = firstStage;
+        return stage != null && beginsWork() && stage.await();
+    }
+
+    void setStopDelay(Duration delay) {
+        stopDelay = delay;
     }
 
     /** Waits until the term is ending and all containers have begun to stop, for a limited time. */

@@ -33,6 +33,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private final boolean records;
     private final StringValueResolver values;
     private final BooleanSupplier closed;
+    private final JobThreads threads;
 
     private final Map<String, List<MethodSchedules>> byTask = new HashMap<>();
 
@@ -48,10 +49,11 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private boolean installed;
 
     /** @param closed whether the application context has closed; must not block */
-    public JobConfigurer(boolean records, StringValueResolver values, BooleanSupplier closed) {
+    public JobConfigurer(boolean records, StringValueResolver values, BooleanSupplier closed, JobThreads threads) {
         this.records = records;
         this.values = values;
         this.closed = closed;
+        this.threads = threads;
     }
 
     /** To be called just before Spring creates the method's tasks. */
@@ -122,12 +124,12 @@ public final class JobConfigurer implements SchedulingConfigurer {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
         if (registrar != null && scheduler != null && hasJobs && !installed) {
             registrar.setTaskScheduler(
-                    new JobScheduler(scheduler, this::methodOf, this::runningBeside, registrations::added, records));
+                    new JobScheduler(scheduler, threads, this::methodOf, this::runningBeside, registrations::added, records));
             installed = true;
         }
     }
 
-    /** The names of the running tasks that have the same scheduler as this one, whether or not they are jobs. */
+    /** The names of the running tasks that have the same scheduler as this one, except for long jobs. */
     private synchronized List<String> runningBeside(Runnable waiting) {
         return Stream.ofNullable(registrar)
                 .flatMap(known -> Stream.of(
@@ -138,6 +140,7 @@ public final class JobConfigurer implements SchedulingConfigurer {
                 .<Task>flatMap(List::stream)
                 .filter(task -> task.getLastExecutionOutcome().status() == TaskExecutionOutcome.Status.STARTED)
                 .filter(task -> schedulerOf(task.getRunnable()).equals(schedulerOf(waiting)))
+                .filter(task -> !isLong(task.toString()))
                 .map(task -> nameOf(task.toString()))
                 .distinct()
                 .sorted()
@@ -146,6 +149,11 @@ public final class JobConfigurer implements SchedulingConfigurer {
 
     private static String schedulerOf(Runnable task) {
         return task instanceof SchedulingAwareRunnable aware ? Objects.toString(aware.getQualifier(), "") : "";
+    }
+
+    private boolean isLong(String task) {
+        return byTask.getOrDefault(task, List.of()).stream()
+                .anyMatch(known -> known.method().limit().isLongRunning());
     }
 
     private String nameOf(String task) {

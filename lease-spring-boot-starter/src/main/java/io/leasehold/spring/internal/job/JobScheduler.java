@@ -23,6 +23,7 @@ final class JobScheduler implements TaskScheduler {
     private static final Duration SHORTEST_RECORDED_INTERVAL = Duration.ofSeconds(30);
 
     private final TaskScheduler delegate;
+    private final JobThreads threads;
     private final BiFunction<Runnable, Object, @Nullable MethodSchedules> methods;
     private final Function<Runnable, List<String>> runningBeside;
     private final Consumer<MethodSchedules> onAdded;
@@ -34,11 +35,13 @@ final class JobScheduler implements TaskScheduler {
      */
     JobScheduler(
             TaskScheduler delegate,
+            JobThreads threads,
             BiFunction<Runnable, Object, @Nullable MethodSchedules> methods,
             Function<Runnable, List<String>> runningBeside,
             Consumer<MethodSchedules> onAdded,
             boolean records) {
         this.delegate = delegate;
+        this.threads = threads;
         this.methods = methods;
         this.runningBeside = runningBeside;
         this.onAdded = onAdded;
@@ -103,33 +106,38 @@ final class JobScheduler implements TaskScheduler {
         Mode mode = method.catchUp() == null || others > 0 ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
         ScheduledJob job =
-                lease.jobs().add(method.name(), others + 1, name -> create(definition, schedules.entry(name), clock));
+                lease.jobs().add(method.name(), others + 1, name -> create(name, definition, schedules.entry(name), clock));
         onAdded.accept(schedules);
         return job.timer.future();
     }
 
-    private ScheduledJob create(JobDefinition definition, RecordEntry entry, Clock clock) {
+    private ScheduledJob create(String name, JobDefinition definition, RecordEntry entry, Clock clock) {
         LeaseWork lease = definition.lease();
         Schedule schedule = definition.schedule();
-        JobTask task = new JobTask(definition, new ThreadWait(lease, () -> runningBeside.apply(definition.task())));
+        if (definition.method().limit().isLongRunning()) {
+            lease.admission().longRuns().addJob(name);
+        }
+        OwnThread thread = threads.of(name, definition, delegate);
+        TaskScheduler scheduler = thread.scheduler();
+        JobTask task = new JobTask(definition, thread, new ThreadWait(lease, () -> runningBeside.apply(definition.task())));
         JobRecorder recorder = new JobRecorder(
                 entry, schedule, definition.mode(), clock, definition.method().limit());
         FirstTime first = new FirstTime(recorder, schedule, lease.jobs(), clock.instant());
-        JobControl control = new JobControl(recorder, task, lease.admission().pauses(), delegate, clock);
+        JobControl control = new JobControl(recorder, task, lease.admission().pauses(), scheduler, clock);
         if (definition.mode() == Mode.CAUGHT_UP) {
-            return new CatchUpJob(control, first, delegate, clock);
+            return new CatchUpJob(control, first, scheduler, clock);
         }
         if (schedule instanceof Schedule.Once once) {
-            OneTimeJob job = new OneTimeJob(control, once.start(), delegate, clock);
+            OneTimeJob job = new OneTimeJob(control, once.start(), scheduler, clock);
             job.start();
             return job;
         }
         if (schedule instanceof Schedule.Cron) {
-            CronJob job = new CronJob(control, first, delegate, clock);
+            CronJob job = new CronJob(control, first, scheduler, clock);
             job.start();
             return job;
         }
-        IntervalJob job = new IntervalJob(control, delegate, clock, lease.admission()::isOpen);
+        IntervalJob job = new IntervalJob(control, scheduler, clock, lease.admission()::isOpen);
         job.start();
         return job;
     }

@@ -50,9 +50,8 @@ final class ThreadWait {
             List<String> running = runningTasks.get();
             LOG.warn(
                     "Lease {}: the job {} has waited more than {} for a thread of its scheduler, which is busy with {}."
-                            + " Declare a ThreadPoolTaskScheduler bean named taskScheduler with more threads, or enlarge"
-                            + " the job's own scheduler if it has one. Spring Boot ignores spring.task.scheduling.pool.size"
-                            + " if a library such as Spring Cloud GCP declares schedulers. This is logged once for each job",
+                            + " Give a long job a thread of its own with @LeaderOnly(longRunning = true). Give any other"
+                            + " long task its own scheduler with @Scheduled(scheduler = ...). This is logged once for each job",
                     lease.name(),
                     job,
                     LeaseClock.seconds(limitNs()),

@@ -9,6 +9,7 @@ import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.Admission.Caller;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.spring.internal.work.LeaseWork;
+import io.leasehold.spring.internal.work.LongRuns;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +53,8 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         if (skipped.yieldsToPause(invocation, annotated, lease)) {
             return SkippedCalls.resultOf(invocation);
         }
-        Runnable dequeue = lease.admission().queueCall();
+        boolean isRefused = !LeaderContext.current().isAtWork() && registry.limitOf(annotated).isLongRunning() && lease.admission().refusesLongRun(Caller.UNKNOWN);
+        Runnable dequeue = isRefused ? null : lease.admission().queueCall();
         if (dequeue == null) {
             throw refusals.refuse(annotated);
         }
@@ -77,15 +79,40 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         boolean nested = caller == Caller.WORK
                 || queued != null
                 || LeaderContext.current().isAtWork();
-        if (!begin(caller, queued, annotated, lease)) {
-            if (nested || skipped.mustThrow(invocation, annotated)) {
-                throw refusals.refuse(annotated);
+        LongRuns longRuns = lease.admission().longRuns();
+        LongRuns.Run run = null;
+        if (registry.limitOf(annotated).isLongRunning()) {
+            run = longRuns.begin(annotated.shortName(), () -> nested || !lease.admission().refusesLongRun(caller));
+            if (run == null) {
+                return decline(invocation, annotated, lease, nested);
             }
-            skipped.onStandby(invocation, annotated, lease);
-            return SkippedCalls.resultOf(invocation);
         }
         try {
-            if (queued == null && skipped.yieldsToPause(invocation, annotated, lease)) {
+            return begin(caller, queued, annotated, lease)
+                    ? proceed(invocation, annotated, lease, queued != null, nested)
+                    : decline(invocation, annotated, lease, nested);
+        } finally {
+            if (run != null) {
+                longRuns.end(run);
+            }
+        }
+    }
+
+    private @Nullable Object decline(
+            MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease, boolean nested) {
+        if (nested || skipped.mustThrow(invocation, annotated)) {
+            throw refusals.refuse(annotated);
+        }
+        skipped.onStandby(invocation, annotated, lease);
+        return SkippedCalls.resultOf(invocation);
+    }
+
+    /** Runs an admitted call, and ends it. */
+    private @Nullable Object proceed(
+            MethodInvocation invocation, LeaderOnlyMethod annotated, LeaseWork lease, boolean wasQueued, boolean nested)
+            throws Throwable {
+        try {
+            if (!wasQueued && skipped.yieldsToPause(invocation, annotated, lease)) {
                 return SkippedCalls.resultOf(invocation);
             }
             Lease term = Objects.requireNonNull(LeaderContext.current().admittedTerm());

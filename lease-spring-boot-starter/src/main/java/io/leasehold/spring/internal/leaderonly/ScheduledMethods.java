@@ -3,6 +3,7 @@ package io.leasehold.spring.internal.leaderonly;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobConfigurer;
 import io.leasehold.spring.internal.job.JobMethod;
+import io.leasehold.spring.internal.job.JobThreads;
 import io.leasehold.spring.internal.runtime.Candidacy;
 import io.leasehold.spring.internal.runtime.TestDetection;
 import io.leasehold.spring.internal.setup.SetupProblems;
@@ -23,7 +24,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 
-/** Checks the durations in {@link LeaderOnly}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
+/** Checks the attributes of {@link LeaderOnly}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
 final class ScheduledMethods {
     private static final String CONFIGURER = "leasehold.jobs";
 
@@ -47,7 +48,8 @@ final class ScheduledMethods {
         // A registered singleton comes after the application's configurers, which may set the scheduler.
         if (!beans.containsSingleton(CONFIGURER)) {
             beans.registerSingleton(
-                    CONFIGURER, new JobConfigurer(records, values, () -> !beans.containsSingleton(CONFIGURER)));
+                    CONFIGURER,
+                    new JobConfigurer(records, values, () -> !beans.containsSingleton(CONFIGURER), new JobThreads(beans)));
         }
         this.configurer = (JobConfigurer) Objects.requireNonNull(beans.getSingleton(CONFIGURER));
     }
@@ -67,10 +69,7 @@ final class ScheduledMethods {
                     catchUps.put(method, catchUp);
                 }
             });
-            if (annotation != null && !annotation.stuckAfter().isEmpty()) {
-                problems.collect(() ->
-                        limits.put(method, parseLimit(annotation.stuckAfter(), method.toString(), method.isAdvised())));
-            }
+            problems.collect(() -> addLimit(method, annotation));
         }
         LeaderOnly ofType = AnnotatedElementUtils.findMergedAnnotation(type, LeaderOnly.class);
         problems.collect(() -> parse(
@@ -84,6 +83,9 @@ final class ScheduledMethods {
         }
         List<LeaderOnlyMethod> withOneTime =
                 methods.stream().filter(LeaderOnlyMethod::isScheduled).toList();
+        if (ofType != null && ofType.longRunning() && withOneTime.isEmpty()) {
+            problems.add(notAJob(type.getName()));
+        }
         if (!withOneTime.isEmpty()) {
             byType.put(type, withOneTime);
         }
@@ -101,14 +103,35 @@ final class ScheduledMethods {
         return parseDuration(annotation.catchUp(), problem, "how late a run may be");
     }
 
-    private CallLimit parseLimit(String value, String where, boolean applies) {
+    private void addLimit(LeaderOnlyMethod method, @Nullable LeaderOnly annotation) {
+        boolean isJob = method.isScheduled() && method.isAdvised();
+        LeaderOnly applied = isJob ? method.annotation() : annotation;
+        boolean isLong = applied != null && applied.longRunning();
+        if (isLong && !isJob) {
+            throw notAJob(method.toString());
+        }
+        Duration declared = annotation == null || annotation.stuckAfter().isEmpty()
+                ? null
+                : parseLimit(annotation.stuckAfter(), method.toString(), method.isAdvised());
+        if (isLong || declared != null) {
+            limits.put(method, new CallLimit(declared, isLong));
+        }
+    }
+
+    private static LeaseConfigurationException notAJob(String where) {
+        return new LeaseConfigurationException(
+                "@LeaderOnly(longRunning = true) on " + where + " has no effect: it applies only to @Scheduled methods.",
+                "Remove longRunning. If a job calls this code, set it on that job.");
+    }
+
+    private Duration parseLimit(String value, String where, boolean applies) {
         String problem = "@LeaderOnly(stuckAfter = \"" + value + "\") on " + where;
         if (!applies) {
             throw new LeaseConfigurationException(
                     problem + " has no effect: it doesn't apply to listeners, streams and other containers.",
                     "Remove stuckAfter, and set the property lease.stuck-after.");
         }
-        return new CallLimit(parseDuration(value, problem, "how long a call may take"));
+        return parseDuration(value, problem, "how long a call may take");
     }
 
     CallLimit limitOf(LeaderOnlyMethod method) {

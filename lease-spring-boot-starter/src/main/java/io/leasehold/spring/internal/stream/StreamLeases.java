@@ -4,6 +4,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.internal.listener.ListenerNames;
+import io.leasehold.spring.internal.runtime.DefaultLease;
 import io.leasehold.store.LeaseConfigurationException;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -13,7 +14,10 @@ import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -47,6 +51,7 @@ record StreamLeases(ListableBeanFactory beans, List<StreamLease> all, Set<String
                         lease -> BeanFactoryAnnotationUtils.isQualifierMatch(lease.name()::equals, name, beans),
                         lease -> lease.leader() != null && lease.listeners().contains(name),
                         lease -> lease.leader() != null && lease.listeners().contains(ListenerNames.EVERY),
+                        lease -> isDefaultFor(name, lease),
                         lease -> true)
                 : Stream.of(lease -> lease.name().equals(annotated));
         List<StreamLease> found = rules.map(rule -> all.stream().filter(rule).toList())
@@ -62,6 +67,12 @@ record StreamLeases(ListableBeanFactory beans, List<StreamLease> all, Set<String
                     "Name one of them on the bean, with @LeaderOnly(\"<lease>\") or @Qualifier(\"<lease>\").");
         }
         return found.get(0);
+    }
+
+    /** A qualifier that matches no lease may be misspelled. */
+    private boolean isDefaultFor(String name, StreamLease lease) {
+        return DefaultLease.isNamed(lease.name(), beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class))
+                && beans.findAnnotationOnBean(name, Qualifier.class) == null;
     }
 
     private String annotatedLease(String name, LeaderStream stream) {

@@ -55,6 +55,7 @@ public final class Admission {
     /** The calls that aren't part of a message or of another call. */
     private final IdleMoments outermostCalls = new IdleMoments();
 
+    private final LongRuns longRuns = new LongRuns();
     private final RunningCalls runningCalls;
     private final LeaseRuntime runtime;
     private final TermPreparation preparation;
@@ -85,6 +86,10 @@ public final class Admission {
 
     public Pauses pauses() {
         return pauses;
+    }
+
+    public LongRuns longRuns() {
+        return longRuns;
     }
 
     /** The admitted messages and calls, with their ages. */
@@ -129,6 +134,22 @@ public final class Admission {
         return latest != null && latest.term().isSurrendering();
     }
 
+    /** Like {@link #isEnding()}, but also true while a hand-over waits for long jobs. */
+    public boolean isHandingOver() {
+        TermWork latest = work;
+        return latest != null && Terms.of(latest.term()).isHandingOver();
+    }
+
+    /**
+     * Whether a hand-over keeps a long job from beginning. Work can pass a call to any thread, so an unknown caller is
+     * refused only if no other work is running.
+     *
+     * @param caller not the leader's work
+     */
+    public boolean refusesLongRun(Caller caller) {
+        return isHandingOver() && (caller == Caller.SCHEDULER || !(isEnding() || isWorkRunningBeside(longRuns.running().size())));
+    }
+
     /**
      * Begins a call. If it returns true, {@link #endCall()} must follow on the same thread.
      *
@@ -164,7 +185,8 @@ public final class Admission {
             late = (caller != Caller.WORK && caller != Caller.WORK_QUEUE)
                     || LeaderContext.current().isLate();
         }
-        beginWork(current, late, caller == Caller.WORK_QUEUE, subject, limit.insteadOf(runningCalls.limit()));
+        Duration own = limit.insteadOf(runningCalls.limit(), Terms.of(current.term()).settings().stepDownTimeout());
+        beginWork(current, late, caller == Caller.WORK_QUEUE, subject, own);
         if (!late) {
             timelyCalls.incrementAndGet();
         }
@@ -172,7 +194,11 @@ public final class Admission {
     }
 
     private boolean isWorkRunning() {
-        return timelyCalls.get() > 0 || handlesMessages.getAsBoolean() || mayBeUnguardedWork();
+        return isWorkRunningBeside(0);
+    }
+
+    private boolean isWorkRunningBeside(int ignoredCalls) {
+        return timelyCalls.get() > ignoredCalls || handlesMessages.getAsBoolean() || mayBeUnguardedWork();
     }
 
     /** The work of a partition or of another lease is no container's callback. */

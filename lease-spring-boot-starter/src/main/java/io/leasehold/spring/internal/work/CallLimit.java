@@ -2,6 +2,7 @@ package io.leasehold.spring.internal.work;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +18,23 @@ public final class CallLimit {
     private static final Duration REMEMBERED = Duration.ofDays(2);
 
     private final @Nullable Duration declared;
+    private final boolean longRunning;
     private volatile Duration learned = Duration.ZERO;
     private Instant learnedAt = Instant.EPOCH;
 
     /** @param declared the annotation's {@code stuckAfter}; null if it has none */
     public CallLimit(@Nullable Duration declared) {
+        this(declared, false);
+    }
+
+    public CallLimit(@Nullable Duration declared, boolean longRunning) {
         this.declared = declared;
+        this.longRunning = longRunning;
+    }
+
+    /** Whether the method is a job with {@code longRunning}. */
+    public boolean isLongRunning() {
+        return longRunning;
     }
 
     /** Notes a successful scheduled run. */
@@ -41,6 +53,14 @@ public final class CallLimit {
         }
         Duration own = learned;
         return own.compareTo(usual) > 0 ? own : null;
+    }
+
+    /** Like {@link #insteadOf(Duration)}, but a long job may take as long as a step-down waits for it. */
+    @Nullable
+    Duration insteadOf(Duration usual, Duration stepDownTimeout) {
+        return longRunning && stepDownTimeout.compareTo(usual) > 0
+                ? Objects.requireNonNullElse(insteadOf(stepDownTimeout), stepDownTimeout)
+                : insteadOf(usual);
     }
 
     /** The annotation's limit; zero if it has none. */
