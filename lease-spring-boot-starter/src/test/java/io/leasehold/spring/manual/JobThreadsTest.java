@@ -60,8 +60,8 @@ class JobThreadsTest {
 
             assertThat(warnings(log))
                     .hasSize(4)
-                    .allSatisfy(line -> assertThat(line)
-                            .contains("WARN", "the job quick.", "[slow.run]", "longRunning = true"));
+                    .allSatisfy(line ->
+                            assertThat(line).contains("WARN", "the job quick.", "[slow.run]", "longRunning = true"));
         });
     }
 

@@ -52,7 +52,8 @@ public final class WorkOperations {
             throw unknown("job", name, known.keySet());
         }
         if (group.admission().longRuns().hasJob(name) && group.admission().isHandingOver()) {
-            throw new NotHolderException("This instance is handing over " + term.name() + ", and begins no long job. Ask the next leader");
+            throw new NotHolderException(
+                    "This instance is handing over " + term.name() + ", and begins no long job. Ask the next leader");
         }
         LeaseJobs.Reply reply = job.request(term, asOf);
         JobRun run = reply.run();

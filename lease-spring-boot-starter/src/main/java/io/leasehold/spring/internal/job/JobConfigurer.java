@@ -123,8 +123,8 @@ public final class JobConfigurer implements SchedulingConfigurer {
     private synchronized void install() {
         TaskScheduler scheduler = registrar == null ? null : registrar.getScheduler();
         if (registrar != null && scheduler != null && hasJobs && !installed) {
-            registrar.setTaskScheduler(
-                    new JobScheduler(scheduler, threads, this::methodOf, this::runningBeside, registrations::added, records));
+            registrar.setTaskScheduler(new JobScheduler(
+                    scheduler, threads, this::methodOf, this::runningBeside, registrations::added, records));
             installed = true;
         }
     }

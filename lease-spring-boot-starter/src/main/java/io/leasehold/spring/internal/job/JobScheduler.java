@@ -105,8 +105,8 @@ final class JobScheduler implements TaskScheduler {
         int others = schedule instanceof Schedule.Once ? method.schedules() : 0;
         Mode mode = method.catchUp() == null || others > 0 ? modeOf(schedule, lease) : Mode.CAUGHT_UP;
         JobDefinition definition = new JobDefinition(task, method, lease, schedule, mode);
-        ScheduledJob job =
-                lease.jobs().add(method.name(), others + 1, name -> create(name, definition, schedules.entry(name), clock));
+        ScheduledJob job = lease.jobs()
+                .add(method.name(), others + 1, name -> create(name, definition, schedules.entry(name), clock));
         onAdded.accept(schedules);
         return job.timer.future();
     }
@@ -119,7 +119,8 @@ final class JobScheduler implements TaskScheduler {
         }
         OwnThread thread = threads.of(name, definition, delegate);
         TaskScheduler scheduler = thread.scheduler();
-        JobTask task = new JobTask(definition, thread, new ThreadWait(lease, () -> runningBeside.apply(definition.task())));
+        JobTask task =
+                new JobTask(definition, thread, new ThreadWait(lease, () -> runningBeside.apply(definition.task())));
         JobRecorder recorder = new JobRecorder(
                 entry, schedule, definition.mode(), clock, definition.method().limit());
         FirstTime first = new FirstTime(recorder, schedule, lease.jobs(), clock.instant());

@@ -53,7 +53,9 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         if (skipped.yieldsToPause(invocation, annotated, lease)) {
             return SkippedCalls.resultOf(invocation);
         }
-        boolean isRefused = !LeaderContext.current().isAtWork() && registry.limitOf(annotated).isLongRunning() && lease.admission().refusesLongRun(Caller.UNKNOWN);
+        boolean isRefused = !LeaderContext.current().isAtWork()
+                && registry.limitOf(annotated).isLongRunning()
+                && lease.admission().refusesLongRun(Caller.UNKNOWN);
         Runnable dequeue = isRefused ? null : lease.admission().queueCall();
         if (dequeue == null) {
             throw refusals.refuse(annotated);
@@ -82,7 +84,8 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         LongRuns longRuns = lease.admission().longRuns();
         LongRuns.Run run = null;
         if (registry.limitOf(annotated).isLongRunning()) {
-            run = longRuns.begin(annotated.shortName(), () -> nested || !lease.admission().refusesLongRun(caller));
+            run = longRuns.begin(
+                    annotated.shortName(), () -> nested || !lease.admission().refusesLongRun(caller));
             if (run == null) {
                 return decline(invocation, annotated, lease, nested);
             }

@@ -49,7 +49,8 @@ final class ScheduledMethods {
         if (!beans.containsSingleton(CONFIGURER)) {
             beans.registerSingleton(
                     CONFIGURER,
-                    new JobConfigurer(records, values, () -> !beans.containsSingleton(CONFIGURER), new JobThreads(beans)));
+                    new JobConfigurer(
+                            records, values, () -> !beans.containsSingleton(CONFIGURER), new JobThreads(beans)));
         }
         this.configurer = (JobConfigurer) Objects.requireNonNull(beans.getSingleton(CONFIGURER));
     }
@@ -120,7 +121,8 @@ final class ScheduledMethods {
 
     private static LeaseConfigurationException notAJob(String where) {
         return new LeaseConfigurationException(
-                "@LeaderOnly(longRunning = true) on " + where + " has no effect: it applies only to @Scheduled methods.",
+                "@LeaderOnly(longRunning = true) on " + where
+                        + " has no effect: it applies only to @Scheduled methods.",
                 "Remove longRunning. If a job calls this code, set it on that job.");
     }
 

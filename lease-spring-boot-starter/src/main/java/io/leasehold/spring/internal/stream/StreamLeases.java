@@ -71,7 +71,9 @@ record StreamLeases(ListableBeanFactory beans, List<StreamLease> all, Set<String
 
     /** A qualifier that matches no lease may be misspelled. */
     private boolean isDefaultFor(String name, StreamLease lease) {
-        return DefaultLease.isNamed(lease.name(), beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class))
+        return DefaultLease.isNamed(
+                        lease.name(),
+                        beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class))
                 && beans.findAnnotationOnBean(name, Qualifier.class) == null;
     }
 

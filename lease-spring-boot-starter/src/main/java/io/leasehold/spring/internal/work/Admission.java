@@ -147,7 +147,10 @@ public final class Admission {
      * @param caller not the leader's work
      */
     public boolean refusesLongRun(Caller caller) {
-        return isHandingOver() && (caller == Caller.SCHEDULER || !(isEnding() || isWorkRunningBeside(longRuns.running().size())));
+        return isHandingOver()
+                && (caller == Caller.SCHEDULER
+                        || !(isEnding()
+                                || isWorkRunningBeside(longRuns.running().size())));
     }
 
     /**
@@ -185,7 +188,8 @@ public final class Admission {
             late = (caller != Caller.WORK && caller != Caller.WORK_QUEUE)
                     || LeaderContext.current().isLate();
         }
-        Duration own = limit.insteadOf(runningCalls.limit(), Terms.of(current.term()).settings().stepDownTimeout());
+        Duration own = limit.insteadOf(
+                runningCalls.limit(), Terms.of(current.term()).settings().stepDownTimeout());
         beginWork(current, late, caller == Caller.WORK_QUEUE, subject, own);
         if (!late) {
             timelyCalls.incrementAndGet();

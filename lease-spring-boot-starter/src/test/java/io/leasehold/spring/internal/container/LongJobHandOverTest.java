@@ -20,6 +20,7 @@ import io.leasehold.memory.MemoryStores;
 import io.leasehold.spring.JobRun;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
+import io.leasehold.spring.LeaderStream;
 import io.leasehold.spring.LeadershipLost;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.pubsub.PubSubListenerContainer;
@@ -28,6 +29,7 @@ import io.leasehold.spring.support.FakeStream;
 import io.leasehold.spring.support.Hold;
 import io.leasehold.spring.support.MockPubSub;
 import io.leasehold.spring.support.Replica;
+import io.leasehold.spring.support.SetupOutcome;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration;
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
@@ -205,7 +208,8 @@ class LongJobHandOverTest {
     private void renewFor(Duration time, LeaderLease lease) {
         for (long i = 0; i < time.dividedBy(RENEW); i++) {
             clock.advance(RENEW);
-            await().until(() -> lease.isHeld() && lease.status().sinceConfirmed().isZero());
+            await().until(() ->
+                    lease.isHeld() && lease.status().sinceConfirmed().isZero());
         }
     }
 
@@ -223,7 +227,8 @@ class LongJobHandOverTest {
                 .withBean(
                         "flow",
                         IntegrationFlow.class,
-                        () -> IntegrationFlow.fromSupplier(() -> "order", adapter -> adapter.poller(Pollers.fixedDelay(10)))
+                        () -> IntegrationFlow.fromSupplier(
+                                        () -> "order", adapter -> adapter.poller(Pollers.fixedDelay(10)))
                                 .handle(_ -> polls.incrementAndGet())
                                 .get())
                 .withBean(Frequent.class, () -> new Frequent(work, quickRuns::incrementAndGet));
@@ -301,7 +306,8 @@ class LongJobHandOverTest {
             assertThat(longRuns).hasValue(1);
 
             jobs.call(jobs::export);
-            jobs.call(() -> CompletableFuture.runAsync(jobs::export, Workers.SHARED).join());
+            jobs.call(() ->
+                    CompletableFuture.runAsync(jobs::export, Workers.SHARED).join());
             assertThat(longRuns).hasValue(3);
             assertThat(leader.runJob("jobs.rare").outcome()).isEqualTo(JobRun.Outcome.STARTED);
             assertThat(losses()).isEmpty();
@@ -326,7 +332,8 @@ class LongJobHandOverTest {
             renewFor(RENEW, lease);
 
             clock.advance(RENEW.plusSeconds(1));
-            assertThat(Terms.of(lease.current().orElseThrow()).drainLimitPassed()).isTrue();
+            assertThat(Terms.of(lease.current().orElseThrow()).drainLimitPassed())
+                    .isTrue();
         });
     }
 
@@ -376,7 +383,9 @@ class LongJobHandOverTest {
         AtomicBoolean fails = new AtomicBoolean();
         LeaseStore healthy = MemoryStores.lease();
         LeaseStore store = mock(LeaseStore.class, call -> {
-            if (fails.get() && List.of("read", "prepare", "replace").contains(call.getMethod().getName())) {
+            if (fails.get()
+                    && List.of("read", "prepare", "replace")
+                            .contains(call.getMethod().getName())) {
                 throw new LeaseStoreException("Connection refused");
             }
             return delegatesTo(healthy).answer(call);
@@ -434,6 +443,21 @@ class LongJobHandOverTest {
             await().untilAsserted(() -> assertThat(orders.listeners().running()).contains("feed", "messages"));
             assertThat(orders.jobs()).hasSize(3);
         });
+    }
+
+    @Qualifier("invoces")
+    static class MisspelledStream implements LeaderStream {
+        @Override
+        public void read(Reading reading) {}
+    }
+
+    @Test
+    void aStreamWithAnUnknownQualifierDoesNotFallToThatLease() {
+        ApplicationContextRunner runner = application()
+                .withPropertyValues("lease.leases.invoices=", "lease.leases.orders=")
+                .withBean(MisspelledStream.class);
+
+        assertThat(SetupOutcome.problemsOf(runner)).singleElement().asString().contains("names no single lease");
     }
 
     @Test

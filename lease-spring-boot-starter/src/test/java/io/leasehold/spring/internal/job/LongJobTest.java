@@ -218,8 +218,8 @@ class LongJobTest {
         observations.observationConfig().observationHandler(_ -> true);
         probe.afterHold = () -> {
             Observation observation = observations.getCurrentObservation();
-            throw new IllegalStateException(
-                    tenant.get() + " " + (observation == null ? "" : observation.getContext().getName()));
+            throw new IllegalStateException(tenant.get() + " "
+                    + (observation == null ? "" : observation.getContext().getName()));
         };
         ApplicationContextRunner runner = application
                 .withBean(ThreadPoolTaskScheduler.class, () -> scheduler)
@@ -262,8 +262,10 @@ class LongJobTest {
                 .withBean("taskScheduler", ThreadPoolTaskScheduler.class)
                 .withBean("reports", ThreadPoolTaskScheduler.class);
 
-        duringARun(runner, Qualified.class, _ -> assertThat(probe.longRuns.getFirst().getName())
-                .startsWith("reports-"));
+        duringARun(
+                runner,
+                Qualified.class,
+                _ -> assertThat(probe.longRuns.getFirst().getName()).startsWith("reports-"));
     }
 
     @Test
