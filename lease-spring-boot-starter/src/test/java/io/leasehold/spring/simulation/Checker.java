@@ -178,7 +178,10 @@ final class Checker {
             for (int time = Work.JOB_PERIOD; time < history.now; time += Work.JOB_PERIOD) {
                 boolean led = history.isLed(work, time - 1) && history.isLed(work, time);
                 require(
-                        !led || world.operator.mayBePaused(work, time, time) || isRunning(attempts, time) || hasWaited(work, attempts, time),
+                        !led
+                                || world.operator.mayBePaused(work, time, time)
+                                || isRunning(attempts, time)
+                                || hasWaited(work, attempts, time),
                         "Progress: %s hasn't run at %d",
                         work,
                         time);
@@ -296,7 +299,8 @@ final class Checker {
         if (!IntStream.rangeClosed(time, time + limit).allMatch(second -> history.isLed(work, second))) {
             return history.during(outages, time, time);
         }
-        boolean isNewLeader = !IntStream.range(Math.max(0, time - limit), time).allMatch(second -> history.isLed(work, second));
+        boolean isNewLeader =
+                !IntStream.range(Math.max(0, time - limit), time).allMatch(second -> history.isLed(work, second));
         return (isNewLeader || history.during(outages, time, time))
                 && attempts.stream().anyMatch(attempt -> attempt.unit == time);
     }

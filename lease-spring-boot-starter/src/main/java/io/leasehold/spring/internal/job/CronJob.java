@@ -3,13 +3,16 @@ package io.leasehold.spring.internal.job;
 import io.leasehold.Lease;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.internal.work.DueTimes;
+import io.leasehold.spring.internal.work.LateRuns.Reason;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +39,8 @@ final class CronJob extends ScheduledJob {
     /** The times of the calls that are waiting or running. */
     private final Queue<Instant> called = new ConcurrentLinkedQueue<>();
 
-    /** The time of the call that has to wait. Later calls are skipped meanwhile, as Spring skips them during a run. */
-    private volatile @Nullable Instant postponed;
+    /** The times of the calls that wait for earlier runs, for their record or for the term. Whoever removes a time calls it. */
+    private final NavigableSet<Instant> waiting = new ConcurrentSkipListSet<>();
 
     /** The term whose record the job has read. */
     private volatile @Nullable Lease term;
@@ -77,21 +80,28 @@ final class CronJob extends ScheduledJob {
         }));
     }
 
+    /** While a term begins, only the first call waits, and the others are skipped, as Spring skips them during a run. */
     private void call(Instant time) {
-        Instant waiting = postponed;
-        Lease current = term;
-        if (waiting != null) {
-            if (current != null) {
-                recorder.missed(current, control.schedule().first(waiting), "An earlier run still waits");
+        if (isTermBeginning()) {
+            if (waiting.isEmpty()) {
+                called.add(time);
+                postpone(time, Reason.LATE);
             }
             return;
         }
         called.add(time);
-        if (isTermBeginning() || control.lateCalls().precede(time)) {
-            postponed = time;
-            control.lateCalls().add(time, () -> resume(time));
-        } else {
-            run(time);
+        try {
+            // A call waits only until the next time. From then on, no other leader would run it.
+            Instant overdue = waiting.pollFirst();
+            if (overdue != null) {
+                begin(overdue, true, false);
+            }
+        } finally {
+            if (control.lateCalls().precede(time)) {
+                postpone(time, Reason.FOLLOWS);
+            } else {
+                run(time, false);
+            }
         }
     }
 
@@ -100,27 +110,32 @@ final class CronJob extends ScheduledJob {
         return task.endOfPreparation() != null || (term == null && !task.isStandby());
     }
 
-    private void resume(Instant time) {
-        postponed = null;
-        run(time);
+    private void postpone(Instant time, Reason reason) {
+        waiting.add(time);
+        control.lateCalls().add(time, reason, () -> waiting.remove(time) ? run(time, true) : null);
     }
 
-    private void run(Instant time) {
+    /** Returns null if the call has to wait. */
+    private @Nullable ScheduledRun run(Instant time, boolean isLate) {
         Lease leading = task.isStandby() ? null : term;
         boolean announces = leading != null && isAboutToBegin(leading, time);
         if (isTermBeginning() || (announces && !announce(Objects.requireNonNull(leading), time))) {
-            postponed = time;
-            control.lateCalls().retry(time, () -> resume(time));
-            return;
+            postpone(time, Reason.RETRY);
+            return null;
         }
-        ScheduledRun run = control.withoutCatchUp(time, admitted -> true);
+        return begin(time, isLate, announces);
+    }
+
+    private ScheduledRun begin(Instant time, boolean isLate, boolean announced) {
+        ScheduledRun run = control.withoutCatchUp(time, isLate, admitted -> true);
         try {
             if (!isCancelled()) {
                 control.run(run);
             }
+            return run;
         } finally {
             // A hand-over or a shutdown can begin between the record and the call.
-            if (announces && !run.hasBegun() && (task.isStandby() || isCancelled())) {
+            if (announced && !run.hasBegun() && (task.isStandby() || isCancelled())) {
                 recorder.writer().takeBack(time);
             }
             called.remove(time);
@@ -180,7 +195,7 @@ final class CronJob extends ScheduledJob {
         }
         if (left != null) {
             called.add(left);
-            control.lateCalls().add(left, handedOver != null ? () -> run(left) : () -> runUnlessRenamed(current, left));
+            control.lateCalls().add(left, Reason.LATE, () -> runLeftTime(current, left, handedOver != null));
         }
     }
 
@@ -197,14 +212,18 @@ final class CronJob extends ScheduledJob {
                 : time;
     }
 
-    /** The record knows nothing of a leader that had the job under another name. Only now are all jobs registered. */
-    private void runUnlessRenamed(Lease current, Instant time) {
-        if (firstTime.ranUnderOtherName(current, time)) {
+    /**
+     * A later run may have taken the time's place. And the record knows nothing of a leader that had the job under another
+     * name, which only shows now that all jobs are registered.
+     */
+    private @Nullable ScheduledRun runLeftTime(Lease current, Instant time, boolean handedOver) {
+        Instant due = recorder.dueIn(current);
+        if ((due != null && due.isAfter(time)) || (!handedOver && firstTime.ranUnderOtherName(current, time))) {
             recorder.writer().skip(current, time);
             called.remove(time);
-        } else {
-            run(time);
+            return null;
         }
+        return run(time, true);
     }
 
     @Override

@@ -38,10 +38,15 @@ record JobRecord(
      */
     record Request(Instant asOf, boolean isExtra, boolean repeats) {}
 
-    /** A run that has ended. */
+    /**
+     * A run that has ended.
+     *
+     * @param delaysNextTime see {@link ScheduledRun#delaysNextTime()}
+     */
     record Run(
             Instant time,
             @Nullable Request request,
+            boolean delaysNextTime,
             @Nullable Throwable thrown) {}
 
     JobRecord(
@@ -158,7 +163,8 @@ record JobRecord(
      */
     JobRecord withFailure(Run run, Instant now) {
         boolean repeats = run.request != null && run.request.repeats;
-        return after(repeats ? new Run(run.time, null, run.thrown) : run, next, completed, true, now);
+        return after(
+                repeats ? new Run(run.time, null, run.delaysNextTime, run.thrown) : run, next, completed, true, now);
     }
 
     private JobRecord after(Run run, Instant following, @Nullable Instant done, boolean hasFailed, Instant now) {

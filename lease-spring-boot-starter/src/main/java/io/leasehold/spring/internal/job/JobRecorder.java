@@ -266,7 +266,7 @@ final class JobRecorder {
     }
 
     private Instant following(JobRecord.Run run, Instant now) {
-        return run.request() == null ? following(run.time(), now) : schedule.after(run.time(), now);
+        return run.delaysNextTime() ? schedule.after(run.time(), now) : following(run.time(), now);
     }
 
     /** Asynchronous runs can end in any order. */

@@ -5,7 +5,10 @@ import io.leasehold.spring.internal.work.LateRuns;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.TaskScheduler;
@@ -27,12 +30,12 @@ final class LateCalls implements LateRuns.Job {
         this.runs = task.definition().lease().jobs().lateRuns();
     }
 
-    void add(Instant time, Runnable call) {
-        runs.add(this, time, call);
-    }
-
-    void retry(Instant time, Runnable call) {
-        runs.retry(this, time, call);
+    /** @param call returns the run that it has called; null if there is none */
+    void add(Instant time, LateRuns.Reason reason, Supplier<@Nullable ScheduledRun> call) {
+        runs.add(this, time, reason, () -> {
+            ScheduledRun run = call.get();
+            return run != null && isAsync() ? run.firstAttempt() : CompletableFuture.completedFuture(null);
+        });
     }
 
     /** Whether a call for this time has to be added, because an earlier run of the lease hasn't begun. */
@@ -50,8 +53,7 @@ final class LateCalls implements LateRuns.Job {
                 SingleCall.schedule(scheduler, task, call, clock.instant().plus(delay));
     }
 
-    @Override
-    public boolean isAsync() {
+    private boolean isAsync() {
         JobMethod job = task.definition().method();
         return AnnotatedElementUtils.hasAnnotation(job.method(), Async.class)
                 || AnnotatedElementUtils.hasAnnotation(AopUtils.getTargetClass(job.bean()), Async.class);

@@ -68,7 +68,7 @@ final class MethodSchedules {
                 trigger,
                 ofScheduler,
                 zoneOf(trigger, ofScheduler)
-                        .map(zone -> WallClockTimes.of(trigger.getExpression(), zone))
+                        .map(zone -> WallClockTimes.of(trigger.getExpression(), zone, method.catchUp() != null))
                         .orElse(null));
     }
 

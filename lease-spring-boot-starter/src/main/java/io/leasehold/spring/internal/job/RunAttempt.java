@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RunAttempt {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderOnly.class);
-    private static final ThreadLocal<@Nullable Instant> TIME = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable RunAttempt> CURRENT = new ThreadLocal<>();
 
     private final JobRecorder recorder;
     private final ScheduledRun run;
@@ -35,8 +35,10 @@ public final class RunAttempt {
     /** Whether the method has returned in that transaction. */
     private volatile boolean returned;
 
-    /** What the method's latest call has thrown. Advice around the method may swallow it. */
+    /** What the method's latest call or the begin of its transaction has thrown. Other advice may swallow it. */
     private volatile @Nullable Throwable methodFailure;
+
+    private volatile boolean awaitsMethod;
 
     private volatile boolean succeeded;
     private volatile boolean failedByStore;
@@ -51,14 +53,24 @@ public final class RunAttempt {
     }
 
     public static @Nullable Instant currentTime() {
-        return TIME.get();
+        RunAttempt current = CURRENT.get();
+        return current == null ? null : current.run.time();
+    }
+
+    /** To be called if a transaction of this thread can't begin. Before the method, that fails the attempt. */
+    public static void noteFailedBegin(Throwable failure) {
+        RunAttempt current = CURRENT.get();
+        if (current != null && current.awaitsMethod) {
+            current.methodFailure = failure;
+        }
     }
 
     /** Notes the start, calls the remaining advice, such as {@code @Transactional}, and records the outcome. */
     @Nullable
-    Object call(Lease term, MethodInvocation invocation) throws Throwable {
+    Object call(Lease term, MethodInvocation invocation, boolean seesMethod) throws Throwable {
         recorder.begin(term, run.time());
-        TIME.set(run.time());
+        CURRENT.set(this);
+        awaitsMethod = seesMethod;
         boolean threw = true;
         Throwable thrown = null;
         try {
@@ -70,7 +82,7 @@ public final class RunAttempt {
             thrown = failure;
             throw failure;
         } finally {
-            TIME.remove();
+            CURRENT.remove();
             // An exception of the commit doesn't count here, because the record shows whether the run committed.
             boolean methodFailed = joined == null ? threw : !returned;
             succeeded = recorder.end(term, outcome(thrown), methodFailed, joined) && recorder.isStored();
@@ -84,6 +96,7 @@ public final class RunAttempt {
 
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
     public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
+        awaitsMethod = false;
         methodFailure = null;
         try {
             return invokeAndJoin(term, invocation);
@@ -132,7 +145,7 @@ public final class RunAttempt {
     }
 
     private JobRecord.Run outcome(@Nullable Throwable thrown) {
-        return new JobRecord.Run(run.time(), run.requested(), thrown);
+        return new JobRecord.Run(run.time(), run.requested(), run.delaysNextTime(), thrown);
     }
 
     /** Whether the job has stopped early because of a shutdown, and has restored the interrupt flag instead of throwing. */

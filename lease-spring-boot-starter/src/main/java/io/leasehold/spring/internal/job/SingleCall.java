@@ -35,7 +35,7 @@ final class SingleCall {
         return periodic.join();
     }
 
-    private static void cancel(@Nullable Future<?> periodic) {
+    static void cancel(@Nullable Future<?> periodic) {
         if (periodic != null) {
             periodic.cancel(false);
         }

@@ -16,13 +16,18 @@ record WallClockTimes(CronExpression expression, ZoneId zone) {
     /** A field that begins with a wildcard, or with one of its other spellings. */
     private static final Pattern WILDCARD = Pattern.compile("(\\*|0?0/|0?0-23|0?0-59).*");
 
-    /** Null if the expression describes an interval, which continues through a change of the clocks. */
-    static @Nullable WallClockTimes of(String cron, ZoneId zone) {
+    /**
+     * Null if the expression describes an interval, which continues through a change of the clocks.
+     *
+     * @param withRanges whether a range of hours counts as fixed hours, and not as a window for an interval
+     */
+    static @Nullable WallClockTimes of(String cron, ZoneId zone, boolean withRanges) {
         CronExpression expression = CronExpression.parse(cron);
         // The text of a parsed expression has no macros.
         String[] fields = expression.toString().strip().split("\\s+", -1);
         return WILDCARD.matcher(fields[1]).matches()
                         || WILDCARD.matcher(fields[2]).matches()
+                        || (!withRanges && (fields[2].contains("-") || fields[2].contains("/")))
                 ? null
                 : new WallClockTimes(expression, zone);
     }

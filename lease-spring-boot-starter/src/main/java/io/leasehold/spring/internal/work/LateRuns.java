@@ -11,7 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Gives the late cron runs of one lease to their schedulers in the order of their times. A scheduler with several threads
- * would begin them together, so each time has a turn that lasts until its runs have returned. Thread-safe.
+ * would begin them together, so each time has a turn that lasts until its runs have ended. Thread-safe.
  */
 public final class LateRuns {
     /** Without a limit, a long run or a busy scheduler would hold up jobs that have threads of their own. */
@@ -24,27 +24,42 @@ public final class LateRuns {
         /** Has the job's scheduler make the call. */
         void submit(Runnable call, Duration delay);
 
-        /** Whether a run goes on after its call has returned. Its turn then lasts as long as it may. */
-        boolean isAsync();
-
         boolean isCancelled();
 
         LeaseRuntime runtime();
     }
 
+    /** Begins a run, or finds that there is none. */
+    public interface Call {
+        /** Returns the end of the run, which may be on another thread. */
+        CompletableFuture<?> make();
+    }
+
+    /** Why a run waits. */
+    public enum Reason {
+        /** Its time has passed before the term began. */
+        LATE,
+
+        /** It couldn't begin. No later run begins before its retry. */
+        RETRY,
+
+        /** It is on time, but follows an earlier run. Its turn ends when it begins, or such runs would never catch up. */
+        FOLLOWS
+    }
+
     private static final class Run {
         final Job job;
         final Instant time;
-        final boolean isRetry;
-        final Runnable action;
+        final Reason reason;
+        final Call call;
         final CompletableFuture<Void> end = new CompletableFuture<>();
         boolean submitted;
 
-        Run(Job job, Instant time, boolean isRetry, Runnable action) {
+        Run(Job job, Instant time, Reason reason, Call call) {
             this.job = job;
             this.time = time;
-            this.isRetry = isRetry;
-            this.action = action;
+            this.reason = reason;
+            this.call = call;
         }
     }
 
@@ -55,17 +70,14 @@ public final class LateRuns {
 
     LateRuns() {}
 
-    /** The run waits for {@link #start()}, so that other jobs can still add earlier ones. */
-    public synchronized void add(Job job, Instant time, Runnable action) {
-        waiting.add(new Run(job, time, false, action));
-    }
-
-    /** Adds a run that couldn't begin. No later run begins before its retry. */
-    public void retry(Job job, Instant time, Runnable action) {
+    /** Unless it is a retry, the run waits for {@link #start()}, so that other jobs can still add earlier ones. */
+    public void add(Job job, Instant time, Reason reason, Call call) {
         synchronized (this) {
-            waiting.add(new Run(job, time, true, action));
+            waiting.add(new Run(job, time, reason, call));
         }
-        start();
+        if (reason == Reason.RETRY) {
+            start();
+        }
     }
 
     /** Whether a call for this time has to be added, because an earlier run hasn't begun. */
@@ -75,7 +87,7 @@ public final class LateRuns {
 
     /** Whether a run of the job waits for a thread of its scheduler. */
     public synchronized boolean isSubmitted(Job job) {
-        return waiting.stream().anyMatch(run -> run.submitted && !run.isRetry && run.job.equals(job));
+        return waiting.stream().anyMatch(run -> run.submitted && run.reason != Reason.RETRY && run.job.equals(job));
     }
 
     /** Begins the next turn, unless one is in progress. */
@@ -117,7 +129,7 @@ public final class LateRuns {
 
     private void submit(Run run) {
         try {
-            run.job.submit(() -> call(run), run.isRetry ? BEFORE_RETRY : Duration.ZERO);
+            run.job.submit(() -> call(run), run.reason == Reason.RETRY ? BEFORE_RETRY : Duration.ZERO);
         } catch (RejectedExecutionException shuttingDown) {
             synchronized (this) {
                 waiting.remove(run);
@@ -127,17 +139,18 @@ public final class LateRuns {
     }
 
     private void call(Run run) {
-        boolean begins = begin(run);
+        CompletableFuture<?> end = CompletableFuture.completedFuture(null);
         try {
-            if (begins) {
-                run.action.run();
-            } else {
-                retry(run.job, run.time, run.action);
+            if (!begin(run)) {
+                add(run.job, run.time, Reason.RETRY, run.call);
+                return;
             }
-        } finally {
-            if (!begins || !run.job.isAsync()) {
+            if (run.reason == Reason.FOLLOWS) {
                 run.end.complete(null);
             }
+            end = run.call.make();
+        } finally {
+            CompletableFuture<Void> unused = end.thenRun(() -> run.end.complete(null));
         }
     }
 
@@ -145,6 +158,7 @@ public final class LateRuns {
     private synchronized boolean begin(Run run) {
         waiting.remove(run);
         return waiting.stream()
-                .noneMatch(other -> other.time.isBefore(run.time) && (other.isRetry || !other.submitted));
+                .noneMatch(
+                        other -> other.time.isBefore(run.time) && (other.reason == Reason.RETRY || !other.submitted));
     }
 }

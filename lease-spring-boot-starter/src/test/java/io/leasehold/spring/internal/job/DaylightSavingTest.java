@@ -69,6 +69,24 @@ class DaylightSavingTest {
         assertThat(cluster.runs()).containsExactly(first, second);
     }
 
+    static class AtNight extends WithWork {
+        @LeaderOnly
+        @Scheduled(cron = "0 0,30 0-5 * * *", zone = "Europe/Berlin")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    @Test
+    void aRangeOfHoursHasNoGap() {
+        Instant change = Instant.parse("2030-10-27T01:00:00Z");
+        job = AtNight.class;
+
+        lead(change.minusSeconds(60), "UTC").scheduler().runUntil(change.plusSeconds(3600));
+
+        assertThat(cluster.runs()).containsExactly(change, change.plusSeconds(1800), change.plusSeconds(3600));
+    }
+
     static class InThreeZones extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 1 * * *", zone = "America/New_York")
@@ -99,13 +117,13 @@ class DaylightSavingTest {
     @ParameterizedTest
     @ValueSource(strings = {"0 30 * * * *", "0 */15 2 * * *", "0 0 0/1 * * *", "0 0 0-23 * * *", "@hourly"})
     void anIntervalFollowsTheChange(String cron) {
-        assertThat(WallClockTimes.of(cron, ZoneId.of("Europe/Berlin"))).isNull();
+        assertThat(WallClockTimes.of(cron, ZoneId.of("Europe/Berlin"), true)).isNull();
     }
 
     /** There, the clocks skip midnight. */
     @Test
     void aMacroIsDueOnEachDay() {
-        WallClockTimes times = Objects.requireNonNull(WallClockTimes.of("@daily", ZoneId.of("America/Havana")));
+        WallClockTimes times = Objects.requireNonNull(WallClockTimes.of("@daily", ZoneId.of("America/Havana"), false));
 
         assertThat(times.first(Instant.parse("2024-03-09T12:00:00Z"))).isEqualTo("2024-03-10T05:00:00Z");
     }

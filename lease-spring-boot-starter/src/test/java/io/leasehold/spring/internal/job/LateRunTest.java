@@ -8,11 +8,13 @@ import io.leasehold.TestClock;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.WithWork;
+import io.leasehold.spring.internal.job.NightlyJobs.BusyExecutor;
 import io.leasehold.spring.internal.job.NightlyJobs.Cron;
 import io.leasehold.spring.support.ManualScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** A new leader runs the latest time of a cron job without {@code catchUp} that nobody began. */
@@ -228,6 +231,103 @@ class LateRunTest {
         leader.runUntil("01 02:15:02");
 
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    static class WithCatchUp extends WithWork {
+        @LeaderOnly(catchUp = "1h")
+        @Scheduled(cron = "0 1/1 2 * * *")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    /** The other job's run waits for its record all the while. */
+    @ParameterizedTest
+    @ValueSource(classes = {EachMinute.class, WithCatchUp.class})
+    void aRunWaitsOnlyUntilItsNextTime(Class<?> job) {
+        Instance leader = cluster.lead("01 01:59:30", job, Renamed.class);
+        setStateAvailable(false);
+        leader.runUntil("01 02:05:30");
+
+        setStateAvailable(true);
+        leader.runUntil("01 02:06:30");
+
+        assertThat(cluster.runs())
+                .filteredOn(time -> time.isAfter(at("01 02:00")))
+                .containsExactly(
+                        at("01 02:01"), at("01 02:02"), at("01 02:03"), at("01 02:04"), at("01 02:05"), at("01 02:06"));
+    }
+
+    /** Each run takes 50 seconds, so the job catches up. */
+    @Test
+    void aLateRunDisplacesNoLaterTime() {
+        killBefore(EachMinute.class);
+        ManualScheduler scheduler =
+                cluster.lead("01 02:00:25", EachMinute.class).scheduler();
+        cluster.inEachRun(() -> {
+            scheduler.clock().skip(Duration.ofSeconds(50));
+            scheduler.dispatchNext(call -> CompletableFuture.runAsync(call).join());
+        });
+
+        while (scheduler.dispatchNext(Runnable::run)) {
+            assertThat(scheduler.failures()).isEmpty();
+        }
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:01"), at("01 02:02"));
+    }
+
+    /** Otherwise each would make the next one wait, and the jobs would stay late. */
+    @Test
+    void runsOnTimeDoNotWaitForEachOthersEnd() {
+        cluster.stopLeaseClocks();
+        killBefore(Shop.class);
+        Instance next = cluster.lead("01 02:01:59", Shop.class);
+        List<Boolean> followed = new ArrayList<>();
+        cluster.inEachRun(() -> {
+            next.scheduler().clock().skipTo(at("01 02:04"));
+            if (cluster.attempts().getLast().equals(at("01 02:02"))) {
+                followed.add(next.scheduler()
+                        .dispatchNext(call -> CompletableFuture.runAsync(call).join()));
+            }
+        });
+
+        while (next.scheduler().dispatchNext(Runnable::run)) {
+            assertThat(next.scheduler().failures()).isEmpty();
+        }
+
+        assertThat(followed).containsExactly(true);
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:01"), at("01 02:02"), at("01 02:03"));
+    }
+
+    @Async
+    static class AsyncShop extends WithWork {
+        @LeaderOnly
+        @Scheduled(cron = "0 3 2 * * *")
+        public void reopen() throws Exception {
+            work.run();
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "0 0 2 * * *")
+        public void shut() throws Exception {
+            work.run();
+        }
+    }
+
+    @Test
+    void theTurnOfAnAsynchronousRunEndsWithThatRun() {
+        cluster.stopLeaseClocks();
+        cluster.kill(cluster.lead("01 01:59", AsyncShop.class, BusyExecutor.class));
+        Instance next =
+                cluster.lead("01 02:05", AsyncShop.class, BusyExecutor.class).runUntil("01 02:05");
+        BusyExecutor executor = next.context().getBean(BusyExecutor.class);
+        assertThat(executor.queue).hasSize(1);
+
+        executor.runAll();
+        next.scheduler().runDue();
+        executor.runAll();
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:03"));
     }
 
     @Test

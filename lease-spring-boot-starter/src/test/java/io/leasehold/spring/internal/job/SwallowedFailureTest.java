@@ -8,7 +8,9 @@ import io.leasehold.spring.internal.job.JobCluster.Instance;
 import io.leasehold.spring.internal.job.JobCluster.WithWork;
 import io.leasehold.spring.internal.job.JobCluster.Work;
 import io.leasehold.spring.internal.job.NightlyJobs.CaughtUpCron;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
@@ -25,7 +27,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -47,7 +52,7 @@ class SwallowedFailureTest {
                     AnnotationMatchingPointcut.forMethodAnnotation(Scheduled.class), (MethodInterceptor) call -> {
                         try {
                             return call.proceed();
-                        } catch (IllegalStateException logged) {
+                        } catch (RuntimeException logged) {
                             return null;
                         }
                     });
@@ -118,6 +123,33 @@ class SwallowedFailureTest {
         leader.rest().resume().runUntil("01 03:00");
 
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+    }
+
+    @SuppressWarnings("serial")
+    static class NoConnectionAtFirst extends JdbcTransactionManager {
+        private final AtomicBoolean refuses = new AtomicBoolean(true);
+
+        NoConnectionAtFirst(DataSource database) {
+            super(database);
+        }
+
+        @Override
+        protected void doBegin(Object transaction, TransactionDefinition definition) {
+            if (refuses.getAndSet(false)) {
+                throw new CannotCreateTransactionException("The pool has no connection");
+            }
+            super.doBegin(transaction, definition);
+        }
+    }
+
+    @Test
+    void aRunWhoseTransactionCouldNotBeginIsRetried() {
+        Instance leader = cluster.lead("01 01:00", CaughtUpCron.class, Swallowing.class, NoConnectionAtFirst.class);
+
+        leader.runUntil("01 02:01");
+
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
+        assertThat(leader.job().failures()).isOne();
     }
 
     @Test
