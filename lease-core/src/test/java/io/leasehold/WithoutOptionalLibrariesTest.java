@@ -30,7 +30,7 @@ class WithoutOptionalLibrariesTest {
             "io.leasehold.redis.",
             "io.leasehold.s3.",
             "io.leasehold.mongodb.",
-            "io.leasehold.internal.sql.PostgresAutosave");
+            "io.leasehold.internal.sql.PostgresTransactionState");
 
     private final URLClassLoader needed = new URLClassLoader(
             Stream.of(

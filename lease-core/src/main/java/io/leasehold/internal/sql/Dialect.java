@@ -277,20 +277,6 @@ public abstract class Dialect {
         return false;
     }
 
-    /** The driver sets a savepoint before each statement, so that a failure undoes only that statement. */
-    public interface StatementSavepoints {
-        /** Whether they take so many locks that they may have failed the transaction. To be asked before it ends. */
-        boolean areTooMany();
-
-        /** Restores the connection's own setting. Sends no statement. */
-        void end();
-    }
-
-    /** Returns null unless a failed statement would abort the transaction, and the driver can prevent that. */
-    public @Nullable StatementSavepoints beginStatementSavepoints(Connection transaction) throws SQLException {
-        return null;
-    }
-
     /** Detects that the database has rolled a transaction back and silently begun another one. */
     public interface RollbackWatch {
         Rollback check() throws SQLException;

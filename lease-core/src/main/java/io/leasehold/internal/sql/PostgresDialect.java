@@ -324,12 +324,7 @@ final class PostgresDialect extends Dialect {
 
     @Override
     public boolean isAborted(Connection transaction) throws SQLException {
-        return usesOwnDriver(transaction) && PostgresAutosave.isAborted(transaction);
-    }
-
-    @Override
-    public @Nullable StatementSavepoints beginStatementSavepoints(Connection transaction) throws SQLException {
-        return usesOwnDriver(transaction) ? PostgresAutosave.begin(transaction) : null;
+        return usesOwnDriver(transaction) && PostgresTransactionState.isAborted(transaction);
     }
 
     @Override

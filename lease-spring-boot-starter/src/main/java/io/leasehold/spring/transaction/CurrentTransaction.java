@@ -42,7 +42,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     private final long begunNs = System.nanoTime();
     private volatile Phase phase = Phase.OPEN;
     private boolean suspended;
-    private boolean commitRequested;
     private boolean scopeSucceeded;
     private boolean outcomeUnknown;
     private boolean markedForRollback;
@@ -207,10 +206,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
 
     @Override
     public void beforeCommit(boolean readOnly) {
-        if (earlyRollback != null) {
-            earlyRollback.requireFewSavepoints();
-        }
-        commitRequested = true;
         if (transaction == null) {
             write();
         } else if (transaction instanceof JtaTransactionObject jta && !commits.isEmpty() && !jta.isRollbackOnly()) {
@@ -221,9 +216,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
 
     @Override
     public void beforeCompletion() {
-        if (earlyRollback != null) {
-            earlyRollback.endSavepoints(commitRequested);
-        }
         commits.values().forEach(JoinedCommit::beforeCompletion);
         // Spring reads the mark next. It would report a commit despite a later one.
         markedForRollback = !commits.isEmpty() && hasFinalRollbackMark();

@@ -34,7 +34,6 @@ final class Fencing implements FencingStatus, CallerTransactions {
     private final boolean tagging;
     private final Verdict verdict = new Verdict();
     private final Set<Object> warned = ConcurrentHashMap.newKeySet();
-    private final LostRows lostRows = new LostRows();
     private volatile boolean testInMemory;
 
     /** @param tagging whether transactions are tagged, so that a successor can abort them */
@@ -113,10 +112,6 @@ final class Fencing implements FencingStatus, CallerTransactions {
         if (warned.add(format)) {
             LOG.warn(format, cause);
         }
-    }
-
-    LostRows lostRows() {
-        return lostRows;
     }
 
     void setTestInMemory(boolean testInMemory) {

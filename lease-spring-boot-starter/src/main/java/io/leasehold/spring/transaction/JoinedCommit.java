@@ -1,6 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.internal.sql.Dialect;
+import io.leasehold.state.StateStoreException;
 import io.leasehold.state.Transactions;
 import java.sql.SQLException;
 import java.util.Map;
@@ -121,8 +122,10 @@ final class JoinedCommit {
     /** In a fenced transaction, the fence itself fails if PostgreSQL has aborted it. */
     private void checkUnfencedRows() {
         EarlyRollback early = transaction.earlyRollback();
-        if (early != null && changes.hasCheckpoint()) {
-            fencing.lostRows().requireNone(early);
+        if (early != null && changes.hasCheckpoint() && early.hasLostRows()) {
+            throw new StateStoreException("The checkpoint wasn't written, because an earlier statement failed and its"
+                    + " exception was caught. The database has discarded the transaction's rows. To skip duplicates, use"
+                    + " 'insert ... on conflict do nothing', or run the statement in a savepoint (Propagation.NESTED)");
         }
     }
 

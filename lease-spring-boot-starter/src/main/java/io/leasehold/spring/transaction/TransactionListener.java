@@ -41,9 +41,6 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     /** Null until all singletons exist. */
     private volatile @Nullable FencingCheck check;
 
-    /** Null until all singletons exist. */
-    private volatile @Nullable LostRows lostRows;
-
     TransactionListener(ObjectProvider<LeaderLifecycle> leases, ConfigurableListableBeanFactory beans) {
         this.leases = leases;
         this.beans = beans;
@@ -80,7 +77,6 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
         leases.stream()
                 .map(ManagedLease.ACCESSOR::get)
                 .forEach(lease -> lease.group().admission().onWork(this::fence));
-        lostRows = fencing.get().lostRows();
         FencingCheck started = beans.getBean(FencingCheck.class);
         started.log();
         check = started;
@@ -95,7 +91,6 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
         boolean synchronizes = false;
         if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
             TransactionStack.begin(status);
-            prepareForFailedStatements(TransactionStack.of(status));
             synchronizes = true;
         }
         LeaderContext context = LeaderContext.current();
@@ -112,15 +107,6 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             fence(term);
         }
         SpringTransactions.fence(partition, fencing.get());
-    }
-
-    /** Applies to any thread, because a transaction can commit a checkpoint outside the leader's known work. */
-    private void prepareForFailedStatements(@Nullable CurrentTransaction begun) {
-        EarlyRollback early = begun == null ? null : begun.earlyRollback();
-        LostRows known = lostRows;
-        if (early != null && known != null) {
-            known.begin(early);
-        }
     }
 
     private void fence(Lease term) {

@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -31,10 +30,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
-import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -133,49 +132,72 @@ class CaughtFailureTest {
         assertThatThrownBy(() -> loseDeadlock(leader, url)).isInstanceOf(PessimisticLockingFailureException.class);
     }
 
-    /** Uses reflection, because the starter doesn't declare the driver. */
-    private static String autosave(OrderApplication leader) {
-        ConnectionCallback<@Nullable Object> setting = connection -> {
-            try {
-                Class<?> driver = Class.forName("org.postgresql.PGConnection");
-                return driver.getMethod("getAutosave").invoke(connection.unwrap(driver));
-            } catch (ReflectiveOperationException e) {
-                throw new LinkageError("The driver has changed", e);
-            }
-        };
-        return String.valueOf(leader.jdbc().execute(setting));
-    }
-
     @ParameterizedTest
     @EnumSource
-    void aCaughtDuplicateFailsTheCheckpointOnceAndThenCommitsWithItsRows(Access access) throws SQLException {
+    void aCaughtDuplicateFailsTheCheckpointInEachAttempt(Access access) throws SQLException {
         lead(onPostgres(access).withPropertyValues("spring.datasource.hikari.maximum-pool-size=1"), leader -> {
+            leader.insert(2);
             for (Form form : Form.values()) {
-                // Two of the forms share the service's method.
-                boolean isKnown = form == Form.OWN_THREAD;
-                leader.jdbc().execute("delete from orders; insert into orders values (2)");
-                Runnable work = () -> {
-                    insertNew(leader, 1, 2);
-                    leader.state().commit(form.name(), "2");
-                };
-
-                if (!isKnown) {
-                    assertThatThrownBy(() -> run(leader, form, work))
+                for (int attempt = 0; attempt < 2; attempt++) {
+                    assertThatThrownBy(() -> run(leader, form, () -> {
+                                insertNew(leader, 1, 2);
+                                leader.state().commit("last", "2");
+                            }))
                             .isInstanceOf(StateStoreException.class)
-                            .hasMessageContaining(LOST);
-                    assertThat(leader.storedState()).doesNotContainKey(form.name());
+                            .hasMessageContainingAll(LOST, "on conflict do nothing");
                 }
-                run(leader, form, work);
-
-                assertThat(leader.orders()).containsExactly(1, 2);
-                assertThat(leader.storedState()).containsKey(form.name());
-                assertThat(autosave(leader)).as("in the pool").isEqualTo("NEVER");
             }
-            TransactionTemplate named = template(leader);
-            named.setName("other");
-            named.executeWithoutResult(status ->
-                    assertThat(autosave(leader)).as("of another method").isEqualTo("NEVER"));
+
+            assertThat(leader.orders()).containsExactly(2);
+            assertThat(leader.storedState()).isEmpty();
         });
+    }
+
+    /** A savepoint around the batch would discard its nine new rows, and let the checkpoint commit. */
+    @Test
+    void aCheckpointNeverPassesTheRowsOfABatchWithADuplicate() throws SQLException {
+        lead(onPostgres(Access.JDBC), leader -> {
+            leader.insert(5);
+            List<Object[]> rows = IntStream.rangeClosed(1, 10)
+                    .mapToObj(number -> new Object[] {number})
+                    .toList();
+            Consumer<String> copy = sql -> leader.inTransaction(() -> {
+                try {
+                    leader.jdbc().batchUpdate(sql, rows);
+                } catch (DuplicateKeyException stored) {
+                    // The work takes the whole batch for stored.
+                }
+                leader.state().commit("last", "10");
+            });
+
+            for (int attempt = 0; attempt < 3; attempt++) {
+                assertThatThrownBy(() -> copy.accept("insert into orders values (?)"))
+                        .hasMessageContaining(LOST);
+            }
+            assertThat(leader.storedState()).isEmpty();
+
+            copy.accept("insert into orders values (?) on conflict do nothing");
+            assertThat(leader.orders()).hasSize(10);
+            assertThat(leader.storedState()).isEqualTo(Map.of("last", "10"));
+        });
+    }
+
+    @Test
+    void aRoutingDataSourceBehindALazyProxyIsCheckedToo() throws SQLException {
+        String url = Database.POSTGRESQL.create();
+        AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+                return "tenant";
+            }
+        };
+        routing.setTargetDataSources(Map.of("tenant", new DriverManagerDataSource(url)));
+        routing.afterPropertiesSet();
+        lead(
+                application(url, "file", Access.JDBC)
+                        .withBean(DataSource.class, () -> new LazyConnectionDataSourceProxy(routing)),
+                leader -> assertThatThrownBy(() -> leader.store(1, () -> insertNew(leader, 1)))
+                        .hasMessageContaining(LOST));
     }
 
     @Test
@@ -213,7 +235,7 @@ class CaughtFailureTest {
             }
             assertThat(leader.orders()).isEmpty();
 
-            leader.store(2, () -> assertThat(autosave(leader)).isEqualTo("NEVER"));
+            leader.store(2, () -> {});
             assertThat(leader.storedState()).isEqualTo(Map.of("last", "2"));
         });
     }
@@ -233,28 +255,6 @@ class CaughtFailureTest {
     }
 
     @Test
-    void aTransactionThatIsTooLargeForSavepointsLosesNoRow() throws SQLException {
-        lead(onPostgres(Access.JDBC), leader -> {
-            assertThatThrownBy(() -> leader.store(1, () -> insertNew(leader, 1)))
-                    .hasMessageContaining(LOST);
-            int limit = Objects.requireNonNull(leader.jdbc()
-                    .queryForObject(
-                            "select current_setting('max_locks_per_transaction')::int"
-                                    + " * current_setting('max_connections')::int",
-                            Integer.class));
-            // Just above the limit, the server still has locks for the other tests.
-            Runnable large =
-                    () -> leader.store(1, () -> IntStream.range(2, limit + 10).forEach(leader::insert));
-
-            assertThatThrownBy(large::run).hasMessageContaining("too large");
-            assertThat(leader.storedState()).isEmpty();
-            large.run();
-
-            assertThat(leader.orders()).hasSize(limit + 9);
-        });
-    }
-
-    @Test
     void aStreamNeitherSkipsNorSetsAsideAnEventWhoseRowsAreLost() throws SQLException {
         FakeStream stream = new FakeStream();
         lead(onPostgres(Access.JDBC).withBean("feed", LeaderStream.class, () -> stream), leader -> {
@@ -270,7 +270,7 @@ class CaughtFailureTest {
     }
 
     @Test
-    void aJobGetsPastTheDuplicatesOfItsPredecessorAndItsRecordIsNoCheckpoint() throws SQLException {
+    void aJobThatCatchesDuplicatesKeepsFailingButItsRecordIsNoCheckpoint() throws SQLException {
         try (JobCluster cluster = new JobCluster()) {
             cluster.set(
                     "spring.datasource.url=" + Database.POSTGRESQL.create(),
@@ -289,13 +289,13 @@ class CaughtFailureTest {
                 insertNew(leader, 1, 2);
                 leader.state().commit("last", "2");
             });
-            // With catchUp, the run is retried before the next day.
             instance.runUntil("02 03:00");
 
             assertThat(instance.scheduler().failures())
-                    .satisfiesExactly(failure -> assertThat(failure).hasMessageContaining(LOST));
-            assertThat(leader.orders()).containsExactly(1, 2);
-            assertThat(leader.storedState()).containsEntry("last", "2");
+                    .isNotEmpty()
+                    .allSatisfy(failure -> assertThat(failure).hasMessageContaining(LOST));
+            assertThat(leader.orders()).containsExactly(2);
+            assertThat(leader.storedState()).doesNotContainKey("last");
         }
     }
 
