@@ -1,7 +1,10 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.spring.internal.transaction.ExpectedFence;
+import io.leasehold.spring.internal.transaction.ThreadTransaction;
+import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -20,6 +23,9 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 /**
  * One Spring transaction of this thread, and the states that have joined it. It passes the transaction's callbacks on to them.
  * {@link TransactionStack} has the transactions around it.
+ *
+ * <p>The managers of brokers run no callbacks by default. Such a transaction counts as suspended throughout, and {@link
+ * TransactionListener} reports its commit and its end.
  */
 final class CurrentTransaction implements TransactionSynchronization, ExpectedFence, Ordered {
 
@@ -36,9 +42,11 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     /** The manager's transaction object. Null if its begin went unnoticed, as with a manager that isn't a bean. */
     private final @Nullable Object transaction;
 
-    private final @Nullable CurrentTransaction enclosing;
+    private @Nullable CurrentTransaction enclosing;
     private final @Nullable EarlyRollback earlyRollback;
     private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
+    private final List<Runnable> afterEnd = new ArrayList<>();
+    private final boolean synchronizes;
     private final long begunNs = System.nanoTime();
     private volatile Phase phase = Phase.OPEN;
     private boolean suspended;
@@ -46,13 +54,20 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     private boolean outcomeUnknown;
     private boolean markedForRollback;
 
+    /** Whether a listener container may have begun it, in order to receive a message. */
+    private boolean mayReceive;
+
     CurrentTransaction(
             @Nullable Object transaction,
             @Nullable CurrentTransaction enclosing,
-            @Nullable EarlyRollback earlyRollback) {
+            @Nullable EarlyRollback earlyRollback,
+            boolean synchronizes) {
         this.transaction = transaction;
         this.enclosing = enclosing;
         this.earlyRollback = earlyRollback;
+        this.synchronizes = synchronizes;
+        this.suspended = !synchronizes;
+        this.mayReceive = isOfBroker() && LeaderContext.current().admittedTerm() == null;
     }
 
     @Nullable
@@ -69,6 +84,42 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     @Nullable
     CurrentTransaction enclosing() {
         return enclosing;
+    }
+
+    boolean synchronizes() {
+        return synchronizes;
+    }
+
+    boolean isOfBroker() {
+        return transaction != null && ThreadTransaction.isOfBroker(transaction);
+    }
+
+    /**
+     * Whether the thread's work is that of a message which this transaction has received. A rollback then redelivers the
+     * message, and the commit acknowledges it, so the work's checkpoints must not wait for that.
+     */
+    boolean deliversWork() {
+        return mayReceive && LeaderContext.current().admittedTerm() != null;
+    }
+
+    /** A container with chained managers begins this transaction too, before the work shows that there is a message. */
+    void leaveDelivery() {
+        while (enclosing != null && enclosing.deliversWork()) {
+            enclosing = enclosing.enclosing;
+        }
+    }
+
+    void beginJob() {
+        mayReceive = false;
+    }
+
+    boolean hasChanges() {
+        return commits.values().stream().anyMatch(commit -> !commit.isOnlyFence());
+    }
+
+    /** Runs the action once the changes are written, passed on or dropped. The transaction must not have ended. */
+    void afterEnd(Runnable action) {
+        afterEnd.add(action);
     }
 
     boolean isJta() {
@@ -241,7 +292,7 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
         }
     }
 
-    private void end(int reported) {
+    void end(int reported) {
         if (phase != Phase.ENDED) {
             int status = phase == Phase.DOOMED ? STATUS_ROLLED_BACK : reported;
             phase = Phase.ENDED;
@@ -253,6 +304,7 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
                 joined.forEach(JoinedCommit::warnOfEarlyRelease);
             }
             joined.forEach(commit -> commit.complete(status == STATUS_COMMITTED));
+            afterEnd.forEach(Runnable::run);
         }
     }
 }

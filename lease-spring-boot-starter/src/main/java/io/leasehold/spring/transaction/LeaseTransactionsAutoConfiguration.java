@@ -26,8 +26,8 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Transactions leaseTransactions(Fencing fencing) {
-        return new SpringTransactions(fencing);
+    Transactions leaseTransactions(Fencing fencing, ObjectProvider<LeaderLifecycle> leases) {
+        return new SpringTransactions(fencing, new HandOvers(leases));
     }
 
     @Bean
@@ -44,12 +44,6 @@ final class LeaseTransactionsAutoConfiguration {
     @ConditionalOnMissingBean
     FencingCheck leaseFencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
         return new FencingCheck(fencing, beans, FencingCheck.STARTUP_TIMEOUT);
-    }
-
-    @Bean
-    @ConditionalOnMissingBean
-    EarlyCheckpoints leaseEarlyCheckpoints(ConfigurableListableBeanFactory beans) {
-        return new EarlyCheckpoints(beans);
     }
 
     @Bean

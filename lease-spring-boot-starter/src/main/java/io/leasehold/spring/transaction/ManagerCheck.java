@@ -145,7 +145,7 @@ final class ManagerCheck {
         }
     }
 
-    static boolean synchronizes(AbstractPlatformTransactionManager manager) {
+    private static boolean synchronizes(AbstractPlatformTransactionManager manager) {
         return manager.getTransactionSynchronization() != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
     }
 

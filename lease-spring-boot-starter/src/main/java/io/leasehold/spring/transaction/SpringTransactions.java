@@ -3,9 +3,12 @@ package io.leasehold.spring.transaction;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -16,9 +19,11 @@ final class SpringTransactions implements Transactions {
             "org.springframework.transaction.interceptor.TransactionAspectSupport$ReactiveTransactionSupport";
 
     private final Fencing fencing;
+    private final HandOvers handOvers;
 
-    SpringTransactions(Fencing fencing) {
+    SpringTransactions(Fencing fencing, HandOvers handOvers) {
         this.fencing = fencing;
+        this.handOvers = handOvers;
     }
 
     /** Lets the current transaction commit only within the state's term, if there is one and it may write. */
@@ -51,12 +56,25 @@ final class SpringTransactions implements Transactions {
             throw new IllegalStateException("A read-only transaction can't change the state or be fenced."
                     + " Remove readOnly = true, or commit outside of the transaction.");
         }
+        transaction.leaveDelivery();
         JoinedCommit commit = transaction.join(state, fencing);
         if (isOnlyFence) {
             commit.requireFence();
         }
         commit.add(entries, removals);
+        if (!isOnlyFence) {
+            delayHandOver(transaction, state);
+        }
         return true;
+    }
+
+    /** No fence stops a broker's commit, so the next leader would send its messages again. */
+    private void delayHandOver(CurrentTransaction innermost, TermState state) {
+        List<CurrentTransaction> awaited = Stream.iterate(innermost, Objects::nonNull, CurrentTransaction::enclosing)
+                .toList();
+        if (awaited.stream().anyMatch(each -> each.isOfBroker() || !each.synchronizes())) {
+            awaited.getLast().join(state, fencing).delayHandOver(handOvers);
+        }
     }
 
     /** Only the body of a transactional method shows on the stack. An operator's callback leaves no trace of its transaction. */

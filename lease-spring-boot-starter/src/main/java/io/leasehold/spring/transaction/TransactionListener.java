@@ -1,5 +1,9 @@
 package io.leasehold.spring.transaction;
 
+import static org.springframework.transaction.support.TransactionSynchronization.STATUS_COMMITTED;
+import static org.springframework.transaction.support.TransactionSynchronization.STATUS_ROLLED_BACK;
+import static org.springframework.transaction.support.TransactionSynchronization.STATUS_UNKNOWN;
+
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.RunningCalls;
@@ -89,9 +93,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             return;
         }
         boolean synchronizes = false;
-        if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
+        if (transaction instanceof DefaultTransactionStatus status && status.isNewTransaction()) {
             TransactionStack.begin(status);
-            synchronizes = true;
+            synchronizes = status.isNewSynchronization();
         }
         LeaderContext context = LeaderContext.current();
         Lease term = context.term();
@@ -130,7 +134,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
 
     @Override
     public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-        ended(transaction, failure == null);
+        ended(transaction, failure == null ? STATUS_COMMITTED : STATUS_UNKNOWN);
         if (failure == null && !transaction.isReadOnly()) {
             RunningCalls.markProgress();
         }
@@ -138,16 +142,19 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
 
     @Override
     public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-        ended(transaction, false);
+        ended(transaction, STATUS_ROLLED_BACK);
     }
 
-    private static void ended(TransactionExecution transaction, boolean committed) {
+    private static void ended(TransactionExecution transaction, int outcome) {
         CurrentTransaction ended =
                 transaction instanceof DefaultTransactionStatus status ? TransactionStack.of(status) : null;
         if (ended != null) {
+            // Without synchronization, nothing else reports the end of this transaction or removes those within it.
+            TransactionStack.resume(ended);
             TransactionStack.remove(ended);
+            ended.end(outcome);
         }
-        if (!committed) {
+        if (outcome != STATUS_COMMITTED) {
             LeaderContext.current().markIncomplete();
         }
     }

@@ -13,7 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The transactions of this thread. It decides which one a checkpoint belongs to, so that the checkpoint is never ahead of its
- * rows.
+ * rows or messages.
  *
  * <p>Spring shows only the innermost transaction. But a statement takes part in any transaction whose connection is bound to the
  * thread: in one of another manager around it, or in one that has ended and still runs its callbacks.
@@ -22,11 +22,14 @@ final class TransactionStack {
 
     private static final ThreadLocal<@Nullable Frame> INNERMOST = new ThreadLocal<>();
 
-    /** @param resources the connections and sessions that the transaction's manager has bound to the thread; JTA binds none */
+    /**
+     * @param resources the connections and sessions that the transaction's manager has bound to the thread; JTA binds none
+     * @param writes whether it may get rows or messages
+     */
     private record Frame(
             CurrentTransaction transaction,
             Map<Object, Object> resources,
-            boolean writesRows,
+            boolean writes,
             @Nullable Frame outer) {
 
         boolean isBound() {
@@ -48,25 +51,27 @@ final class TransactionStack {
         Map<Object, Object> resources = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
         resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
         frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
-        boolean writesRows = !status.isReadOnly() && !ThreadTransaction.isOfBroker(transaction);
         CurrentTransaction enclosing = enclosing(transaction instanceof JtaTransactionObject);
-        push(new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status)), resources, writesRows);
+        push(
+                new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status), status.isNewSynchronization()),
+                resources,
+                !status.isReadOnly());
     }
 
-    private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writesRows) {
-        INNERMOST.set(new Frame(begun, resources, writesRows, INNERMOST.get()));
-        TransactionSynchronizationManager.registerSynchronization(begun);
+    private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writes) {
+        INNERMOST.set(new Frame(begun, resources, writes, INNERMOST.get()));
+        if (begun.synchronizes()) {
+            TransactionSynchronizationManager.registerSynchronization(begun);
+        }
     }
 
-    /** Null unless the status has begun the innermost transaction. */
+    /** Null unless the status has begun a transaction of this thread. */
     @SuppressWarnings("ReferenceEquality")
     static @Nullable CurrentTransaction of(DefaultTransactionStatus status) {
-        Frame innermost = INNERMOST.get();
-        return innermost != null
-                        && status.isNewSynchronization()
-                        && status.hasTransaction()
-                        && innermost.transaction.transaction() == status.getTransaction()
-                ? innermost.transaction
+        return status.isNewTransaction()
+                ? all().filter(each -> each.transaction() == status.getTransaction())
+                        .findFirst()
+                        .orElse(null)
                 : null;
     }
 
@@ -101,7 +106,7 @@ final class TransactionStack {
                 return null;
             }
         }
-        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true), null);
+        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true), null, true);
         push(unnoticed, Map.of(), false);
         return unnoticed;
     }
@@ -150,17 +155,22 @@ final class TransactionStack {
                 && !TransactionSynchronizationManager.isActualTransactionActive();
     }
 
-    /** The innermost transaction that still receives this thread's rows. */
+    /** The innermost transaction that still receives this thread's rows or messages. */
     private static @Nullable CurrentTransaction enclosing(boolean suspendsJta) {
         boolean isJtaSuspended = suspendsJta;
         for (Frame frame = INNERMOST.get(); frame != null; frame = frame.outer) {
             CurrentTransaction outer = frame.transaction;
-            if (frame.writesRows && !outer.hasEnded() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
+            if (frame.writes && !outer.hasEnded() && !outer.deliversWork() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
                 return outer;
             }
             isJtaSuspended |= outer.isJta();
         }
         return null;
+    }
+
+    /** From the innermost to the outermost. */
+    static Stream<CurrentTransaction> all() {
+        return frames().map(Frame::transaction);
     }
 
     private static Stream<Frame> frames() {
