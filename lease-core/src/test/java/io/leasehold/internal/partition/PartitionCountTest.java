@@ -39,6 +39,7 @@ class PartitionCountTest {
             world.rounds(ENOUGH);
 
             world.partitions = after;
+            world.independent = true;
             for (int left = 2; left > 0; left--) {
                 SimulatedInstance waiting = world.join(1);
                 world.rounds(ENOUGH);
@@ -58,6 +59,7 @@ class PartitionCountTest {
     void anInstanceThatWaitsBeginsNothingInALeaseThatItHasTakenOver() {
         World world = RebalancerTest.world(8, 2);
         world.partitions = 16;
+        world.independent = true;
         SimulatedInstance waiting = world.join(1);
         world.rounds(ENOUGH);
 
@@ -67,6 +69,63 @@ class PartitionCountTest {
 
         assertThat(waiting.terms).hasSize(1);
         assertThat(waiting.attempts).isZero();
+    }
+
+    @Test
+    void checkpointsOfAnotherCountAreLeftToInstancesWithThatCount() {
+        for (Function<World, SimulatedInstance> join :
+                List.<Function<World, SimulatedInstance>>of(world -> world.join(1), World::joinOld)) {
+            for (int after : List.of(4, 16)) {
+                World world = new World(Choices.random(0, 0), 8, Mode.UPGRADE);
+                world.oldStoresCount = false;
+                SimulatedInstance old = join.apply(world);
+                world.rounds(ENOUGH);
+                old.close();
+
+                assertRefused(world, joinWith(world, after));
+            }
+        }
+    }
+
+    @Test
+    void theFirstCheckpointsMayAppearDuringTheUpdate() {
+        World world = new World(Choices.random(0, 0), 8, Mode.UPGRADE);
+        SimulatedInstance old = world.join(1);
+        old.isIdle = true;
+        world.rounds(ENOUGH);
+        SimulatedInstance waiting = joinWith(world, 16);
+
+        old.isIdle = false;
+        world.rounds(ENOUGH);
+        old.close();
+        world.rounds(ENOUGH);
+
+        assertRefused(world, waiting);
+    }
+
+    private static SimulatedInstance joinWith(World world, int count) {
+        world.partitions = count;
+        SimulatedInstance joined = world.join(1);
+        world.rounds(ENOUGH);
+        return joined;
+    }
+
+    private static void assertRefused(World world, SimulatedInstance refused) {
+        assertThat(refused.attempts).isZero();
+        assertThat(refused.terms).isEmpty();
+        assertThatThrownBy(refused.rebalancer::poll).hasMessageContaining("written for 8 partitions");
+
+        assertThat(joinWith(world, 8).held()).hasSize(8);
+    }
+
+    @Test
+    void aDeclarationCountsOnlyForTheCountThatItNames() {
+        assertThat(MemberState.parse(Map.of("partitions", "8", "independent", "8"))
+                        .independent())
+                .isTrue();
+        assertThat(MemberState.parse(Map.of("partitions", "4", "independent", "8"))
+                        .independent())
+                .isFalse();
     }
 
     @Test

@@ -78,6 +78,7 @@ final class SimulatedInstance implements Partitions.Handler, Transactions, Membe
                 "test",
                 world.partitions,
                 false,
+                world.independent,
                 World.INTERVAL * World.ROUND_NS,
                 World.TTL * World.ROUND_NS,
                 calls,

@@ -50,6 +50,7 @@ final class World {
 
     boolean postponesRecords;
     boolean oldStoresCount = true;
+    boolean independent;
 
     /** How often work has begun. */
     int begun;

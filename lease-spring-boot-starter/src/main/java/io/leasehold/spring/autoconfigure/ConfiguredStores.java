@@ -3,6 +3,7 @@ package io.leasehold.spring.autoconfigure;
 import io.leasehold.LeaseSettings;
 import io.leasehold.internal.Hazard;
 import io.leasehold.partition.Partitions;
+import io.leasehold.internal.partition.StoredCheckpoints;
 import io.leasehold.spring.LeaseStores;
 import io.leasehold.spring.autoconfigure.LeaseProperties.Store;
 import io.leasehold.spring.autoconfigure.internal.Deployment;
@@ -11,6 +12,8 @@ import io.leasehold.spring.autoconfigure.internal.StoreFactory;
 import io.leasehold.state.StateStore;
 import io.leasehold.store.LeaseStore;
 import io.leasehold.store.LeaseStoreException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +29,8 @@ import org.springframework.util.StringUtils;
 
 /** Creates the stores of a lease and of its state with the factories that the properties select. */
 final class ConfiguredStores implements LeaseStores {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfiguredStores.class);
+
     interface StateCheck {
         void run(StateStore state) throws LeaseStoreException;
     }
@@ -106,6 +111,21 @@ final class ConfiguredStores implements LeaseStores {
     /** Opens a state in order to read it. Creates nothing. */
     Optional<StateStore> findStateStore(LeaseSettings settings) {
         return stateFactory().findStateStore(settings);
+    }
+
+    /** @param first the state of the partitioned lease's first member */
+    StoredCheckpoints checkpointsOf(LeaseSettings lease, StateStore first) {
+        return new StoredCheckpoints(first, member -> {
+            try {
+                return findStateStore(lease.named(lease.name() + "-" + member))
+                        .map(StateStore::snapshot)
+                        .orElse(Map.of());
+            } catch (RuntimeException e) {
+                // The store may grant access only to the member leases in use.
+                LOG.debug("{}: the search for member leases ends early", lease.name(), e);
+                return Map.of();
+            }
+        });
     }
 
     List<Hazard> hazardsOfState(LeaseSettings settings, StateStore state) throws LeaseStoreException {

@@ -10,6 +10,7 @@ import io.leasehold.LeaderLease;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.job.JobCluster;
 import io.leasehold.spring.internal.work.Admission;
 import jakarta.jms.MessageListener;
 import java.util.ArrayList;
@@ -132,6 +133,33 @@ class JmsCheckpointTest {
         }
     }
 
+    static class Nightly {
+        private final JobCluster.Work work;
+
+        Nightly(JobCluster.Work work) {
+            this.work = work;
+        }
+
+        @LeaderOnly(catchUp = "6h")
+        @Scheduled(cron = "0 0 2 * * *")
+        @Transactional("jms")
+        public void run() throws Exception {
+            work.run();
+        }
+    }
+
+    static class Broker {
+        @Bean
+        ActiveMQConnectionFactory connections() {
+            return new ActiveMQConnectionFactory(URL);
+        }
+
+        @Bean
+        JmsTransactionManager jms(ActiveMQConnectionFactory connections) {
+            return new JmsTransactionManager(connections);
+        }
+    }
+
     static class Database {
         @Bean
         @Primary
@@ -176,6 +204,27 @@ class JmsCheckpointTest {
             assertThat(sent()).containsExactly("1", "2", "3", "4", "5");
             assertThat(leader.storedState()).containsEntry("last", "5");
         });
+    }
+
+    @Test
+    void theNextLeaderCatchesUpARunThatHasRolledBack() {
+        try (JobCluster cluster = new JobCluster()) {
+            JobCluster.Instance first = cluster.lead("01 01:00", Nightly.class, Broker.class);
+            cluster.inEachRun(() -> {
+                first.lease().state().commit("last", "1");
+                throw new IllegalStateException("The feed has failed");
+            });
+            first.runUntil("01 02:00");
+            assertThat(first.stored()).doesNotContainKey("last");
+            first.stop();
+            int attempts = cluster.attempts().size();
+
+            cluster.inEachRun(() -> {});
+            cluster.lead("01 03:00", Nightly.class, Broker.class).runUntil("01 04:00");
+
+            assertThat(attempts).isPositive();
+            assertThat(cluster.attempts()).hasSize(attempts + 1);
+        }
     }
 
     @Test

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param member the instance that holds it, or held it last; null if it is free
  * @param count how many partitions that instance is configured with; 0 if unknown, or if others may differ
+ * @param independent whether that instance has declared that its checkpoints fit any number of partitions
  * @param offer null if the instance is of a release without records
  * @param assignments the newest one that this member lease has written for each partition
  * @param receivers the member leases that are about to get partitions from this one
@@ -22,12 +23,14 @@ import org.jspecify.annotations.Nullable;
 public record MemberState(
         @Nullable Member member,
         int count,
+        boolean independent,
         @Nullable Offer offer,
         Map<Integer, Assignment> assignments,
         Set<Integer> receivers,
         Map<String, String> entries) {
     public static final String MEMBER = "member";
     public static final String COUNT = "partitions";
+    public static final String INDEPENDENT = "independent";
     public static final String OFFER = "offer";
     public static final String RECEIVERS = "gives-to";
     private static final String ASSIGNMENT = "turn.";
@@ -94,10 +97,13 @@ public record MemberState(
                     assignments.put(natural(key.substring(ASSIGNMENT.length())), Assignment.parse(value));
                 }
             });
+            // The first release with partitions doesn't write the count either.
+            int count = offerIsStale ? 0 : Integer.parseInt(entries.getOrDefault(COUNT, "0"));
             return new MemberState(
                     member,
-                    // The first release with partitions doesn't write the count either.
-                    offerIsStale ? 0 : Integer.parseInt(entries.getOrDefault(COUNT, "0")),
+                    count,
+                    // An earlier release changes the count, and leaves the declaration as it is.
+                    String.valueOf(count).equals(entries.get(INDEPENDENT)),
                     offerIsStale ? null : offer,
                     assignments,
                     numbers(entries.getOrDefault(RECEIVERS, "")),
@@ -149,7 +155,7 @@ public record MemberState(
                 keptEntries.putAll(checkpoints.getOrDefault(prefix(partition), Map.of()));
             }
         });
-        return new MemberState(member, count, offer, kept, receivers, keptEntries);
+        return new MemberState(member, count, independent, offer, kept, receivers, keptEntries);
     }
 
     /** The checkpoints with their full keys, by {@link #prefix}. */

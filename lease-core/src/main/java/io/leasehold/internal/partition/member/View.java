@@ -53,6 +53,10 @@ public final class View {
         return states.size();
     }
 
+    public List<MemberState> states() {
+        return states;
+    }
+
     public MemberState state(int member) {
         return member < states.size() ? states.get(member) : MemberState.EMPTY;
     }

@@ -77,6 +77,11 @@ public final class AssignmentWriter {
         set(MemberState.MEMBER, member.toString());
         set(MemberState.COUNT, String.valueOf(context.isHint() ? 0 : context.count()));
         set(MemberState.OFFER, offer.toString());
+        if (context.isIndependent()) {
+            set(MemberState.INDEPENDENT, String.valueOf(context.count()));
+        } else {
+            remove(MemberState.INDEPENDENT);
+        }
     }
 
     /** Removes the holder's entries with the next commit, which marks the lease as free. */
