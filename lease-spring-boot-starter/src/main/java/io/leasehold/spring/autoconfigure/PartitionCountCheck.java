@@ -42,7 +42,7 @@ record PartitionCountCheck(LeaseProperties properties, Leases leases) implements
                 spec.ownKey("partitions") + " is " + spec.partitions() + ", but the lease has checkpoints that were written"
                         + " for " + stored + " partitions. If the number divides the work, as with mod, they would repeat"
                         + " or skip work.",
-                "Keep the number at " + stored + ", or convert the checkpoints as in"
+                "Set " + spec.ownKey("partitions") + "=" + stored + " to keep the number, or convert the checkpoints as in"
                         + " lease-spring-boot-starter/docs/partitions.md#changing-the-number-of-partitions. Only if they"
                         + " fit any number, as with one partition for each feed, set "
                         + spec.ownKey("independent-partitions") + "=true.");

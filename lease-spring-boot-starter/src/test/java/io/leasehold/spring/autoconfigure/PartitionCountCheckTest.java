@@ -70,7 +70,7 @@ class PartitionCountCheckTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("lease.leases.feed.partitions is " + count)
-                        .hasStackTraceContaining("Keep the number at " + stored)
+                        .hasStackTraceContaining("Set lease.leases.feed.partitions=" + stored)
                         .hasStackTraceContaining(DECLARED));
     }
 
