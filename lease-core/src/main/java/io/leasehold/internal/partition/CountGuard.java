@@ -35,7 +35,8 @@ final class CountGuard {
         }
         List<MemberTerm> terms = List.copyOf(reading.terms().values());
         // A check can read every record.
-        boolean isDue = other.isPresent() ? context.nowNs() - checkedNs >= context.ttlNs() : !terms.equals(checkedTerms);
+        boolean isDue =
+                other.isPresent() ? context.nowNs() - checkedNs >= context.ttlNs() : !terms.equals(checkedTerms);
         if (isDue) {
             other = new StoredCheckpoints(reading.view().states(), number -> Optional.of(store.record(number)))
                     .otherCount(context.count());
@@ -45,8 +46,10 @@ final class CountGuard {
         return other.isEmpty()
                 ? null
                 : "The checkpoints were written for " + other.getAsInt() + " partitions, and this instance has "
-                        + context.count() + ", so work could be repeated or skipped. It takes no partition. Keep the number"
-                        + " at " + other.getAsInt() + ", or declare the partitions independent if their checkpoints fit any"
+                        + context.count()
+                        + ", so work could be repeated or skipped. It takes no partition. Keep the number"
+                        + " at " + other.getAsInt()
+                        + ", or declare the partitions independent if their checkpoints fit any"
                         + " number. See lease-spring-boot-starter/docs/partitions.md#changing-the-number-of-partitions.";
     }
 

@@ -19,8 +19,8 @@ record PartitionCountCheck(LeaseProperties properties, Leases leases) implements
             for (String name : properties.partitioned()) {
                 LeaseSpec spec = LeaseSpec.named(properties, name);
                 if (!spec.hasIndependentPartitions()) {
-                    problems.collect(() -> stores.checkState(
-                            name + Leases.FIRST_SUFFIX, first -> check(name, spec, stores, first)));
+                    problems.collect(() ->
+                            stores.checkState(name + Leases.FIRST_SUFFIX, first -> check(name, spec, stores, first)));
                 }
             }
         }
@@ -39,10 +39,13 @@ record PartitionCountCheck(LeaseProperties properties, Leases leases) implements
 
     private static void refuse(LeaseSpec spec, int stored) {
         throw new LeaseConfigurationException(
-                spec.ownKey("partitions") + " is " + spec.partitions() + ", but the lease has checkpoints that were written"
-                        + " for " + stored + " partitions. If the number divides the work, as with mod, they would repeat"
+                spec.ownKey("partitions") + " is " + spec.partitions()
+                        + ", but the lease has checkpoints that were written"
+                        + " for " + stored
+                        + " partitions. If the number divides the work, as with mod, they would repeat"
                         + " or skip work.",
-                "Set " + spec.ownKey("partitions") + "=" + stored + " to keep the number, or convert the checkpoints as in"
+                "Set " + spec.ownKey("partitions") + "=" + stored
+                        + " to keep the number, or convert the checkpoints as in"
                         + " lease-spring-boot-starter/docs/partitions.md#changing-the-number-of-partitions. Only if they"
                         + " fit any number, as with one partition for each feed, set "
                         + spec.ownKey("independent-partitions") + "=true.");

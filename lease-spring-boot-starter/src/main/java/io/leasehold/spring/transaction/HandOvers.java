@@ -25,7 +25,8 @@ final class HandOvers {
                         .current()
                         .filter(term -> term.keepsState() && state.equals(term.state()))
                         .isPresent())
-                .map(lease -> ManagedLease.ACCESSOR.get(lease).group().admission().queueCall())
+                .map(lease ->
+                        ManagedLease.ACCESSOR.get(lease).group().admission().queueCall())
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(() -> {});

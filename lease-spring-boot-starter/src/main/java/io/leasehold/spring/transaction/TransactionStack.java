@@ -160,7 +160,10 @@ final class TransactionStack {
         boolean isJtaSuspended = suspendsJta;
         for (Frame frame = INNERMOST.get(); frame != null; frame = frame.outer) {
             CurrentTransaction outer = frame.transaction;
-            if (frame.writes && !outer.hasEnded() && !outer.deliversWork() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
+            if (frame.writes
+                    && !outer.hasEnded()
+                    && !outer.deliversWork()
+                    && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
                 return outer;
             }
             isJtaSuspended |= outer.isJta();

@@ -56,13 +56,14 @@ class PartitionCountCheckTest {
 
     /** Repeats the commit if the partition is just moving to its record. */
     private static void commit(ApplicationContext context) {
-        await().ignoreExceptions().untilAsserted(() -> awaitAll(context).get(3).state().commit("last", "7"));
+        await().ignoreExceptions()
+                .untilAsserted(() -> awaitAll(context).get(3).state().commit("last", "7"));
     }
 
     private static void assertCheckpoint(ApplicationContext context) {
         await().ignoreExceptions()
-                .untilAsserted(() -> assertThat(awaitAll(context).get(3).state().get("last"))
-                        .contains("7"));
+                .untilAsserted(() ->
+                        assertThat(awaitAll(context).get(3).state().get("last")).contains("7"));
     }
 
     private void assertRefused(int count, int stored) {
