@@ -9,6 +9,7 @@ import io.leasehold.NotHolderException;
 import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.internal.container.ManagedLease;
+import io.leasehold.spring.internal.job.RunAttempt;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
@@ -90,6 +91,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         if (failure != null) {
+            RunAttempt.noteFailedBegin(failure);
             return;
         }
         boolean synchronizes = false;

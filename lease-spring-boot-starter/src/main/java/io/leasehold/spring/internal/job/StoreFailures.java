@@ -4,7 +4,6 @@ import com.mongodb.MongoException;
 import io.leasehold.Lease;
 import io.leasehold.internal.Causes;
 import io.leasehold.internal.transaction.TransactionFailure;
-import io.leasehold.spring.internal.transaction.DiscardedRows;
 import io.leasehold.spring.internal.transaction.ExpectedFence;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.state.StateStoreException;
@@ -74,9 +73,6 @@ final class StoreFailures {
 
     /** @param unrecorded whether the store has also failed to record the attempt */
     boolean include(Throwable failure, boolean unrecorded) {
-        if (has(failure, DiscardedRows.class::isInstance)) {
-            return true;
-        }
         boolean fenced = isFenced.getAsBoolean();
         if (inTransaction && !fenced && !rolledBack) {
             // The record of a transaction on another database doesn't show whether that has committed.
