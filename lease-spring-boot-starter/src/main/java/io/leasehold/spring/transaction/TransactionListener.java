@@ -90,8 +90,10 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     /** Spring cleans nothing up after an exception here, so there must be none. */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        if (failure != null || (transaction.isNewTransaction() && !transaction.isReadOnly())) {
+            RunAttempt.noteBegin(transaction, failure);
+        }
         if (failure != null) {
-            RunAttempt.noteFailedBegin(failure);
             return;
         }
         boolean synchronizes = false;
@@ -148,6 +150,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
     }
 
     private static void ended(TransactionExecution transaction, int outcome) {
+        RunAttempt.noteEnd(transaction, outcome == STATUS_COMMITTED);
         CurrentTransaction ended =
                 transaction instanceof DefaultTransactionStatus status ? TransactionStack.of(status) : null;
         if (ended != null) {

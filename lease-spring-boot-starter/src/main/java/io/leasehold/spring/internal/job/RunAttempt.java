@@ -5,6 +5,8 @@ import io.leasehold.spring.LeaderOnly;
 import io.leasehold.spring.internal.transaction.CutOff;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
@@ -40,6 +42,11 @@ public final class RunAttempt {
 
     private volatile boolean awaitsMethod;
 
+    /** The open transactions that began before the method. Only the attempt's thread uses them. */
+    private final List<Object> aroundMethod = new ArrayList<>();
+
+    private boolean rolledBack;
+
     private volatile boolean succeeded;
     private volatile boolean failedByStore;
 
@@ -57,11 +64,24 @@ public final class RunAttempt {
         return current == null ? null : current.run.time();
     }
 
-    /** To be called if a transaction of this thread can't begin. Before the method, that fails the attempt. */
-    public static void noteFailedBegin(Throwable failure) {
+    /** To be called when a transaction of this thread that may write has begun, or has failed to. */
+    public static void noteBegin(Object transaction, @Nullable Throwable failure) {
         RunAttempt current = CURRENT.get();
-        if (current != null && current.awaitsMethod) {
+        if (current == null || !current.awaitsMethod) {
+            return;
+        }
+        if (failure == null) {
+            current.aroundMethod.add(transaction);
+        } else {
             current.methodFailure = failure;
+        }
+    }
+
+    /** To be called when a transaction of this thread has ended. One without the record, such as a broker's, decides too. */
+    public static void noteEnd(Object transaction, boolean committed) {
+        RunAttempt current = CURRENT.get();
+        if (current != null && current.aroundMethod.remove(transaction) && !current.awaitsMethod) {
+            current.rolledBack |= !committed;
         }
     }
 
@@ -76,7 +96,7 @@ public final class RunAttempt {
         try {
             Object result = invocation.proceed();
             thrown = methodFailure;
-            threw = thrown != null || (!returned && wasInterrupted(term));
+            threw = thrown != null || rolledBack || (!returned && wasInterrupted(term));
             return result;
         } catch (Throwable failure) {
             thrown = failure;
@@ -97,6 +117,7 @@ public final class RunAttempt {
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
     public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
         awaitsMethod = false;
+        rolledBack = false;
         methodFailure = null;
         try {
             return invokeAndJoin(term, invocation);

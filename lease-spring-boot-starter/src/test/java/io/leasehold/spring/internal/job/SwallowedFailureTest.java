@@ -31,6 +31,8 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -127,7 +129,7 @@ class SwallowedFailureTest {
 
     @SuppressWarnings("serial")
     static class NoConnectionAtFirst extends JdbcTransactionManager {
-        private final AtomicBoolean refuses = new AtomicBoolean(true);
+        private final AtomicBoolean refuses = new AtomicBoolean();
 
         NoConnectionAtFirst(DataSource database) {
             super(database);
@@ -145,11 +147,44 @@ class SwallowedFailureTest {
     @Test
     void aRunWhoseTransactionCouldNotBeginIsRetried() {
         Instance leader = cluster.lead("01 01:00", CaughtUpCron.class, Swallowing.class, NoConnectionAtFirst.class);
+        leader.context().getBean(NoConnectionAtFirst.class).refuses.set(true);
 
         leader.runUntil("01 02:01");
 
         assertThat(cluster.runs()).containsExactly(at("01 02:00"));
         assertThat(leader.job().failures()).isOne();
+    }
+
+    /** Like a broker's manager, it doesn't synchronize, so the job's record isn't part of its transactions. */
+    @SuppressWarnings("serial")
+    static class LosesACommit extends JdbcTransactionManager {
+        private final AtomicBoolean loses = new AtomicBoolean();
+
+        LosesACommit(DataSource database) {
+            super(database);
+            setTransactionSynchronization(SYNCHRONIZATION_NEVER);
+        }
+
+        @Override
+        protected void doCommit(DefaultTransactionStatus status) {
+            if (loses.getAndSet(false)) {
+                doRollback(status);
+                throw new TransactionSystemException("The connection is lost");
+            }
+            super.doCommit(status);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransactionWithoutTheRecordDecidesToo(boolean commitFails) {
+        Instance leader = cluster.lead("01 01:00", CaughtUpCron.class, Swallowing.class, LosesACommit.class);
+        leader.context().getBean(LosesACommit.class).loses.set(commitFails);
+
+        leader.runUntil("01 02:01").rest().resume().runUntil("01 03:00");
+
+        assertThat(cluster.attempts()).hasSize(commitFails ? 2 : 1);
+        assertThat(cluster.runs()).containsExactly(at("01 02:00"));
     }
 
     @Test
