@@ -204,6 +204,11 @@ final class ScheduledMethods {
         return !catchUps.isEmpty();
     }
 
+    /** Whether the method is a job with {@code catchUp} that isn't switched off. */
+    boolean catchesUp(LeaderOnlyMethod method) {
+        return catchUps.containsKey(method) && !JobMethod.isSwitchedOff(method.method(), values);
+    }
+
     private boolean hasBean(Class<?> type) {
         return beans.getBeanNamesForType(type, false, false).length > 0;
     }
