@@ -7,8 +7,10 @@ package io.leasehold.spring;
  * <p>A slow event listener delays the containers. {@link LeaderOnly} calls on other threads wait for it too, and are
  * skipped after ten seconds. A cron or interval job isn't skipped, but runs after the event listener has returned. The
  * event listener may call {@code @LeaderOnly} methods itself. The transactions of a synchronous listener are fenced. If
- * such a listener throws, it is retried, and no work begins until it has returned. With several leases, its exception
- * is only logged.
+ * such a listener throws, it is retried, and no work begins until it has returned.
+ *
+ * <p>A listener receives the events of all leases, and its failure holds back the lease of that event. With several
+ * leases, check {@link #name()}: another instance may lead the others.
  *
  * <p>An {@code applicationEventMulticaster} bean of the application hides which listener has failed. The leader then
  * steps down, and the next term calls all listeners again.

@@ -19,6 +19,8 @@ import org.slf4j.LoggerFactory;
 final class AcquiredListeners {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipEvents.class);
     private static final String NAME = "a listener of LeadershipAcquired";
+    private static final String CHECK_THE_NAME =
+            ". It receives the events of all leases. If it prepares only another lease's work, check event.name()";
 
     private final LeadershipEvents events;
     private final ContainerGroup group;
@@ -43,13 +45,10 @@ final class AcquiredListeners {
         List<Failure> failures = new ArrayList<>();
         call(() ->
                 failures.addAll(events.publish(new LeadershipAcquired(lease.name(), lease.holder(), lease.epoch()))));
-        if (!failures.isEmpty() && hasOtherLeases.getAsBoolean()) {
-            // The listener may need another lease, and would then block this one forever.
-            failures.forEach(failure -> LOG.error("{}: {} failed", lease, NAME, failure.cause()));
-            return;
+        for (Failure failure : failures) {
+            String advice = hasOtherLeases.getAsBoolean() ? CHECK_THE_NAME : "";
+            LOG.error("{}: {} failed. No work begins until it succeeds{}", lease, NAME, advice, failure.cause());
         }
-        failures.forEach(
-                failure -> LOG.error("{}: {} failed. No work begins until it succeeds", lease, NAME, failure.cause()));
         while (!failures.isEmpty()) {
             if (!awaitNextAttempt(term, failures)) {
                 return;

@@ -20,12 +20,16 @@ import io.leasehold.spring.support.Replica;
 import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationContext;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.event.ApplicationEventMulticaster;
 import org.springframework.context.event.EventListener;
@@ -97,25 +101,83 @@ class FailedPreparationTest {
         }
     }
 
-    @Test
-    void withSeveralLeasesAListenerThatMayNeedAnotherOneBlocksNone() {
-        new ApplicationContextRunner()
+    private ApplicationContextRunner twoLeases() {
+        return new ApplicationContextRunner()
                 .withConfiguration(StarterAutoConfigurations.all())
+                .withInitializer(clock::applyTo)
                 .withPropertyValues(
                         "lease.store=none",
                         "lease.state.store=none",
+                        "lease.start-attempts=1000",
                         "lease.leases.orders.ttl=1h",
-                        "lease.leases.reports.ttl=1h")
-                .withBean(Cache.class, () -> cache)
+                        "lease.leases.reports.ttl=1h");
+    }
+
+    private static List<String> startedLeases(ApplicationContext context) {
+        return context.getBeanProvider(LeaderLifecycle.class).stream()
+                .map(ManagedLease.ACCESSOR::get)
+                .filter(lease -> lease.group().hasTerm() && lease.group().supervisor() != null)
+                .map(ManagedLease::name)
+                .toList();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void withSeveralLeasesItHoldsBackOnlyTheLeaseOfItsEvent(CapturedOutput log) {
+        twoLeases()
+                .withBean(ReportsCache.class, () -> new ReportsCache(cache::load))
                 .run(context -> {
-                    Collection<LeaderLifecycle> leases =
-                            context.getBeansOfType(LeaderLifecycle.class).values();
+                    clock.advanceUntil(
+                            Duration.ofMillis(100),
+                            () -> cache.attempts.get() > 2
+                                    && !startedLeases(context).isEmpty());
+                    assertThat(startedLeases(context)).containsExactly("orders");
+                    assertThat(log).contains("No work begins until it succeeds", "check event.name()");
 
-                    await().until(() ->
-                            leases.stream().allMatch(lease -> lease.listeners().stage() == Stage.STARTED));
-
-                    assertThat(cache.attempts).hasValue(2);
+                    cache.fails = false;
+                    clock.advanceUntil(
+                            Duration.ofMillis(100), () -> startedLeases(context).size() == 2);
                 });
+    }
+
+    /** The call is refused until the other lease's listeners have returned. */
+    @Test
+    void aListenerThatNeedsAnotherLeaseSucceedsOnceThatIsPrepared() {
+        twoLeases().withUserConfiguration(Orders.class, NeedsOrders.class).run(context -> {
+            clock.advanceUntil(
+                    Duration.ofMillis(100), () -> startedLeases(context).size() == 2);
+
+            assertThat(context.getBean(Orders.class).loads()).isEqualTo(2);
+        });
+    }
+
+    record ReportsCache(Runnable load) {
+        @EventListener
+        void on(LeadershipAcquired event) {
+            if (event.name().equals("reports")) {
+                load.run();
+            }
+        }
+    }
+
+    record NeedsOrders(Orders orders) {
+        @EventListener(LeadershipAcquired.class)
+        void load() {
+            orders.load();
+        }
+    }
+
+    static class Orders {
+        private final AtomicInteger loads = new AtomicInteger();
+
+        @LeaderOnly(value = "orders", onStandby = LeaderOnly.OnStandby.THROW)
+        void load() {
+            loads.incrementAndGet();
+        }
+
+        int loads() {
+            return loads.get();
+        }
     }
 
     /** Such a multicaster doesn't say which listener has failed, and no listener may get the event twice in a term. */
