@@ -30,8 +30,8 @@ final class StartupMethods {
     private StartupMethods() {}
 
     static void requireNone(LeaderOnlyMethod method) {
-        if (method.isAdvised() && !method.isScheduled() && (isRunner(method) || listensOnlyToTheStart(method))) {
-            throw refusal(method);
+        if (method.isAdvised() && (isRunner(method) || listensOnlyToTheStart(method))) {
+            throw method.isScheduled() ? refusalOfJob(method) : refusal(method);
         }
     }
 
@@ -58,6 +58,16 @@ final class StartupMethods {
                         + " leads. To run it once for all instances, add catchUp. In a program that exits after its runner,"
                         + " remove the annotation, and call a @LeaderOnly method of another bean. See"
                         + " lease-spring-boot-starter/docs/jobs.md#one-time-jobs.");
+    }
+
+    private static LeaseConfigurationException refusalOfJob(LeaderOnlyMethod job) {
+        return new LeaseConfigurationException(
+                "The job " + job + " has an @EventListener that Spring calls only at startup. In a rolling update, each"
+                        + " new instance starts as a standby, so no leader would make that run.",
+                job.schedules() == 0
+                        ? "Remove @EventListener. A one-time job already waits until its instance leads."
+                        : "Replace @EventListener with a second annotation, @Scheduled(initialDelay = 0). Each instance"
+                                + " then also runs the job when it first leads, even with catchUp.");
     }
 
     private static boolean isRunner(LeaderOnlyMethod method) {

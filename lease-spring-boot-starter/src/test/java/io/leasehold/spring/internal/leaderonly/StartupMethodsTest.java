@@ -58,14 +58,32 @@ class StartupMethodsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {AlsoScheduled.class, AlsoInEachTerm.class, AnyEvent.class, RunnerWithOtherWork.class})
+    @ValueSource(classes = {JobInEachTerm.class, AlsoInEachTerm.class, AnyEvent.class, RunnerWithOtherWork.class})
     void aMethodThatIsAlsoCalledLaterIsAccepted(Class<?> bean) {
         assertThat(problemsOf(runner.withUserConfiguration(bean))).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(classes = {AlsoScheduled.class, JobOfItsClass.class})
+    void aJobThatListensToTheStartIsRefused(Class<?> bean) {
+        assertThat(problemsOf(runner.withUserConfiguration(bean)))
+                .singleElement()
+                .asString()
+                .contains("refresh", "only at startup", "second annotation, @Scheduled(initialDelay = 0)");
+    }
+
+    @Test
+    void aOneTimeJobNeedsNoSecondSchedule() {
+        assertThat(problemsOf(runner.withUserConfiguration(OneTimeJob.class)))
+                .singleElement()
+                .asString()
+                .contains("Remove @EventListener")
+                .doesNotContain("initialDelay");
+    }
+
     @Test
     void aSingleInstanceLeadsAtItsStart() {
-        assertThat(problemsOf(runner.withUserConfiguration(Runner.class, OnReady.class)
+        assertThat(problemsOf(runner.withUserConfiguration(Runner.class, OnReady.class, AlsoScheduled.class)
                         .withPropertyValues("lease.store=none")))
                 .isEmpty();
     }
@@ -122,6 +140,27 @@ class StartupMethodsTest {
         @LeaderOnly
         @Scheduled(cron = "0 0 0 * * *")
         @EventListener(ApplicationReadyEvent.class)
+        void refresh() {}
+    }
+
+    @LeaderOnly
+    static class JobOfItsClass {
+        @Scheduled(fixedDelay = 60_000)
+        @EventListener(ContextRefreshedEvent.class)
+        void refresh() {}
+    }
+
+    static class OneTimeJob {
+        @LeaderOnly
+        @Scheduled(initialDelay = 60_000)
+        @EventListener(ApplicationReadyEvent.class)
+        void refresh() {}
+    }
+
+    static class JobInEachTerm {
+        @LeaderOnly
+        @Scheduled(cron = "0 0 0 * * *")
+        @EventListener(LeadershipAcquired.class)
         void refresh() {}
     }
 
