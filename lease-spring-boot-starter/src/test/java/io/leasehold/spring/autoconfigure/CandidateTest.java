@@ -26,6 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.support.NoOpTaskScheduler;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -65,7 +70,47 @@ class CandidateTest {
         assertThatThrownBy(() -> start(true, false))
                 .hasStackTraceContaining(UNSCHEDULED + " [report.send]")
                 .hasStackTraceContaining("@EnableScheduling")
-                .hasStackTraceContaining("lease.candidate=false");
+                .hasStackTraceContaining("lease.candidate=false")
+                .hasStackTraceContaining("NoOpTaskScheduler");
+    }
+
+    @Test
+    void aNoOpTaskSchedulerDeclaresThatTheListenersRunWithoutTheJobs() {
+        FakeContainer listener = new FakeContainer("queue");
+        try (Replica staging = startWithSwitch(false, listener)) {
+            await().until(listener::isRunning);
+
+            assertThat(staging.context().getBeansOfType(ScheduledTaskHolder.class)).isEmpty();
+            assertThat(runs).hasValue(0);
+        }
+        try (Replica production = startWithSwitch(true, listener)) {
+            await().until(() -> production.lease().isHeld() && runs.get() > 0);
+        }
+    }
+
+    private Replica startWithSwitch(boolean schedules, FakeContainer listener) {
+        return Replica.start(
+                store,
+                context -> {
+                    TestPropertyValues.of("app.scheduling=" + schedules).applyTo(context);
+                    context.registerBean("report", Report.class, () -> new Report(runs));
+                    context.registerBean(Switch.class);
+                },
+                listener);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    static class Switch {
+        @Bean
+        @ConditionalOnProperty(name = "app.scheduling", havingValue = "false")
+        NoOpTaskScheduler noJobs() {
+            return new NoOpTaskScheduler();
+        }
+
+        @Configuration(proxyBeanMethods = false)
+        @ConditionalOnProperty(name = "app.scheduling", havingValue = "true")
+        @EnableScheduling
+        static class On {}
     }
 
     @Test

@@ -23,6 +23,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.support.NoOpTaskScheduler;
 
 /** Checks the attributes of {@link LeaderOnly}, and passes the {@code @Scheduled} methods to the {@link JobConfigurer}. Thread-safe. */
 final class ScheduledMethods {
@@ -180,17 +181,19 @@ final class ScheduledMethods {
         problems.collect(configurer::adviseAll);
     }
 
-    /** An instance that leads without a scheduler keeps the jobs from running anywhere. */
+    /** An instance that leads without a scheduler keeps the jobs from running anywhere. A no-op scheduler declares that intent. */
     void requireScheduling() {
-        if (hasBean(ScheduledAnnotationBeanPostProcessor.class) || !mayLeadInProduction()) {
+        if (hasBean(ScheduledAnnotationBeanPostProcessor.class) || hasBean(NoOpTaskScheduler.class) || !mayLeadInProduction()) {
             return;
         }
         List<String> jobs = configurer.activeJobs();
         if (!jobs.isEmpty()) {
             throw new LeaseConfigurationException(
                     "Nothing schedules the jobs " + jobs + ", so no instance would run them while this one leads.",
-                    "Add @EnableScheduling. If only other instances should lead, set lease.candidate=false. To switch a"
-                            + " job off, set its cron expression to '-'.");
+                    "Add @EnableScheduling. If only other instances should lead, set lease.candidate=false, which also"
+                            + " stops the leader's listeners here. Only if no instance of the lease should run any job,"
+                            + " declare a NoOpTaskScheduler bean instead. Don't name it taskScheduler, which pollers"
+                            + " use. To switch one job off, set its cron expression to '-'.");
         }
     }
 
