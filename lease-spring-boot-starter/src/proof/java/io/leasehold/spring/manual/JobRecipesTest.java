@@ -7,7 +7,18 @@ import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
 import io.leasehold.spring.manual.RecipeProcesses.Term;
 import io.leasehold.spring.transaction.Database;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
+import io.leasehold.spring.manual.RecipeProcesses.Source;
 import java.io.IOException;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.util.StringUtils;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -23,9 +34,11 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** The recipes for an outbox and a backfill, in several JVMs on PostgreSQL, through a kill and a freeze. */
+/** The recipes for jobs on database servers, in several JVMs, through a kill and a freeze. */
 class JobRecipesTest {
-    private static final int ORDERS = 4000;
+    private static final String YEARLY = "0 0 0 1 7 *";
+    private static final String FAILING = "failing";
+    private static final String FREQUENT = "frequent";
 
     private final String url = Database.POSTGRESQL.create();
     private final JdbcClient jdbc = JdbcClient.create(new DriverManagerDataSource(url));
@@ -75,20 +88,108 @@ class JobRecipesTest {
                 });
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "H2")
     @Tag("processes")
     @Tag("full")
-    void aBackfillAddsEachOrderOnce() throws Exception {
-        jdbc.sql("create table orders as select generate_series(1, " + ORDERS + ") as id")
+    void aBackfillAddsEachOrderOnce(Database database) throws Exception {
+        String shop = database.create();
+        JdbcClient orders = JdbcClient.create(new DriverManagerDataSource(shop));
+        orders.sql("create table orders (id bigint primary key)").update();
+        Source source = (first, last) -> orders.sql(LongStream.rangeClosed(first, last)
+                        .mapToObj(id -> "(" + id + ")")
+                        .collect(Collectors.joining(",", "insert into orders values ", "")))
                 .update();
-        try (RecipeProcesses run = new RecipeProcesses(BackfillProgram.class, url, directory, (first, last) -> {})) {
-            killAndFreeze(run);
+        try (RecipeProcesses run = new RecipeProcesses(BackfillProgram.class, shop, directory, source)) {
+            run.send(2000);
 
-            run.await(
-                    () -> run.count("select count(*) from lease_state state where state::text like '%next=9999%'") > 0);
-            assertThat(run.stored()).hasSize(ORDERS).doesNotHaveDuplicates();
+            killAndFreeze(run, "--fail-once-at=10,700,1300");
+
+            run.assertNothingIsLost();
+            assertThat(run.stored()).doesNotHaveDuplicates();
             run.assertOnlyLeadersHaveStored();
         }
+    }
+
+    /** A tenant's name is a number. An odd one is due, and an even one is requested. */
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "H2")
+    @Tag("processes")
+    @Tag("full")
+    void eachDueOrRequestedReportIsSentOnceBesideATenantThatAlwaysFails(Database database) throws Exception {
+        String shop = database.create();
+        JdbcClient schedules = createSchedules(database, shop);
+        addTenant(schedules, FAILING, YEARLY, -1);
+        addTenant(schedules, FREQUENT, "* * * * * *", -1);
+        ReportRequests admin = new ReportRequests(schedules);
+        Source source = (first, last) -> {
+            for (long tenant = first; tenant <= last; tenant++) {
+                addTenant(schedules, String.valueOf(tenant), YEARLY, tenant % 2 == 0 ? 1 : -1);
+                if (tenant % 2 == 0) {
+                    admin.request(String.valueOf(tenant));
+                }
+            }
+        };
+        try (RecipeProcesses run = new RecipeProcesses(ReportsProgram.class, shop, directory, source)) {
+            run.send(200);
+
+            killAndFreeze(run);
+
+            run.await(() -> run.stored().containsAll(run.sent()));
+            assertThat(run.stored()).doesNotContain(0L).doesNotHaveDuplicates();
+            assertThat(run.stored()).filteredOn(number -> number < 0).hasSizeGreaterThan(1);
+            run.assertOnlyLeadersHaveStored();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "H2")
+    void aRequestDuringTheTenantsRunCausesAnotherRun(Database database) throws SQLException {
+        String shop = database.create();
+        JdbcClient schedules = createSchedules(database, shop);
+        addTenant(schedules, "first", YEARLY, -1);
+        schedules.sql("create table sent (tenant varchar(100))").update();
+        AtomicBoolean isFirstRun = new AtomicBoolean(true);
+        Applications.withTransactions()
+                .withPropertyValues("spring.datasource.url=" + shop)
+                .withPropertyValues("lease.store=jdbc", "lease.jdbc.initialize-schema=always")
+                .withInitializer(context -> ((GenericApplicationContext) context)
+                        .registerBean(TenantMailer.class, () -> tenant -> {
+                            context.getBean(JdbcClient.class)
+                                    .sql("insert into sent values (?)")
+                                    .param(tenant)
+                                    .update();
+                            if (isFirstRun.getAndSet(false)) {
+                                new ReportRequests(schedules).request(tenant);
+                            }
+                        }))
+                .withUserConfiguration(Scheduling.class, TenantReports.class)
+                .run(context -> {
+                    await().until(() -> context.getBean(JdbcClient.class)
+                            .sql("select next_run from report_schedule")
+                            .query(OffsetDateTime.class)
+                            .single()
+                            .isAfter(OffsetDateTime.now(ZoneOffset.UTC).plusMinutes(5)));
+
+                    assertThat(Applications.column(context, "select tenant from sent", String.class))
+                            .hasSize(2);
+                });
+    }
+
+    /** Returns a client with a connection of its own, which no transaction of the application uses. */
+    private static JdbcClient createSchedules(Database database, String url) {
+        String table = Manual.page("job-recipes.md").code("sql", "report_schedule");
+        JdbcClient client = JdbcClient.create(new DriverManagerDataSource(url));
+        client.sql(database == Database.POSTGRESQL ? table : table.replace("timestamp with time zone", "datetime(6)"))
+                .update();
+        return client;
+    }
+
+    private static void addTenant(JdbcClient schedules, String tenant, String cron, int dueInDays) {
+        schedules
+                .sql("insert into report_schedule values (?, ?, 'Europe/Berlin', ?)")
+                .params(tenant, cron, OffsetDateTime.now(ZoneOffset.UTC).plusDays(dueInDays))
+                .update();
     }
 
     private void addToOutbox(long first, long last) {
@@ -97,9 +198,9 @@ class JobRecipesTest {
                 .update();
     }
 
-    private static void killAndFreeze(RecipeProcesses run) throws IOException {
+    private static void killAndFreeze(RecipeProcesses run, String... properties) throws IOException {
         for (int process = 0; process < 3; process++) {
-            run.start("--lease.ttl=6s");
+            run.start(StringUtils.addStringToArray(properties, "--lease.ttl=6s"));
         }
         for (int process = 0; process < 3; process++) {
             run.awaitLog(process, "Lease orders");
@@ -133,6 +234,36 @@ class JobRecipesTest {
         @Bean
         OrderIndex index(RecipeProgram program) {
             return program::store;
+        }
+    }
+
+    @EnableScheduling
+    static final class Scheduling {}
+
+    @EnableScheduling
+    static final class ReportsProgram {
+        public static void main(String[] arguments) throws IOException {
+            RecipeProgram.run(arguments, ReportsProgram.class, TenantReports.class);
+        }
+
+        /** The frequent tenant stores its due time as a negative number, so that a repeated run is a duplicate. */
+        @Bean
+        TenantMailer mailer(RecipeProgram program, JdbcClient jdbc) {
+            return tenant -> {
+                switch (tenant) {
+                    case FAILING -> {
+                        program.store(0);
+                        throw new IllegalStateException("The tenant has no address");
+                    }
+                    case FREQUENT ->
+                        program.store(-jdbc.sql("select next_run from report_schedule where tenant = ?")
+                                .param(tenant)
+                                .query(OffsetDateTime.class)
+                                .single()
+                                .toEpochSecond());
+                    default -> program.store(Long.parseLong(tenant));
+                }
+            };
         }
     }
 }

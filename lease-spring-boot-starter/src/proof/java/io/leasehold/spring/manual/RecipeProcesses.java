@@ -21,7 +21,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * The JVMs of a {@link RecipeProgram} on an empty PostgreSQL database, and the numbers that they have stored. A slow machine can
+ * The JVMs of a {@link RecipeProgram} on an empty database, and the numbers that they have stored. A slow machine can
  * cause further hand-overs, so the methods look up who leads. {@code .ci/test-debezium} also uses this class.
  */
 final class RecipeProcesses implements AutoCloseable {
@@ -56,7 +56,7 @@ final class RecipeProcesses implements AutoCloseable {
         this.source = source;
         this.database = new SingleConnectionDataSource(url, true);
         this.jdbc = JdbcClient.create(database);
-        jdbc.sql("create table stored (id bigserial primary key, number bigint, process int, epoch bigint not null)")
+        jdbc.sql("create table numbers (id serial primary key, number bigint, process int, epoch bigint not null)")
                 .update();
     }
 
@@ -81,12 +81,12 @@ final class RecipeProcesses implements AutoCloseable {
 
     /** Keeps the source busy until a term after the epoch has stored some numbers, and returns the latest term. */
     Term awaitWorkAfter(long epoch) throws IOException {
-        long before = count("select coalesce(max(id), 0) from stored");
+        long before = count("select coalesce(max(id), 0) from numbers");
         await(() -> {
-            if (sent - count("select count(distinct number) from stored") < BACKLOG) {
+            if (sent - count("select count(distinct number) from numbers") < BACKLOG) {
                 send(BURST);
             }
-            return count("select count(*) from stored where id > " + before + " and epoch > " + epoch) >= 2 * BURST;
+            return count("select count(*) from numbers where id > " + before + " and epoch > " + epoch) >= 2 * BURST;
         });
         return latestTerm();
     }
@@ -155,7 +155,7 @@ final class RecipeProcesses implements AutoCloseable {
 
     /** In the order in which they were stored. */
     List<Long> stored() {
-        return jdbc.sql("select number from stored order by id")
+        return jdbc.sql("select number from numbers order by id")
                 .query((row, index) -> row.getLong(1))
                 .list();
     }
@@ -178,7 +178,7 @@ final class RecipeProcesses implements AutoCloseable {
 
     void assertOnlyLeadersHaveStored() throws IOException {
         for (int process = 0; process < processes.size(); process++) {
-            var epochs = jdbc.sql("select distinct epoch from stored where process = " + process)
+            var epochs = jdbc.sql("select distinct epoch from numbers where process = " + process)
                     .query((row, index) -> row.getLong(1));
             assertThat(epochs.list())
                     .as("The terms in which process %d has stored", process)

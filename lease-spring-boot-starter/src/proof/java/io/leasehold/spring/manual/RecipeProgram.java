@@ -6,7 +6,9 @@ import io.leasehold.LeaderLease;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
@@ -64,10 +66,12 @@ class RecipeProgram {
 
     /** Also stores who has stored the number, and in whose term. The delay lets most faults hit an open transaction. */
     void store(long number) {
-        jdbc.sql(
-                        "insert into stored (number, process, epoch) select ?, ?, max(epoch) from lease_state, pg_sleep(0.005)")
-                .params(number, process)
+        // A statement of its own, because MySQL would lock the rows that an insert selects.
+        long epoch = jdbc.sql("select max(epoch) from lease_state").query(Long.class).single();
+        jdbc.sql("insert into numbers (number, process, epoch) values (?, ?, ?)")
+                .params(number, process, epoch)
                 .update();
+        LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
         if (failOnceAt.remove(number)) {
             throw new IllegalStateException("Failing at " + number);
         }

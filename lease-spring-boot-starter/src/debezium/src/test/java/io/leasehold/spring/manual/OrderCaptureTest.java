@@ -112,7 +112,7 @@ class OrderCaptureTest {
         run.await(() -> run.latestTerm().epoch() > frozen);
         // The frozen leader keeps the slot until the server's timeout. A slow machine may have ended its term before.
         run.await(() -> run.log(run.latestTerm().process()).contains("is active for PID")
-                || run.count("select count(*) from stored where epoch > " + frozen) > 0);
+                || run.count("select count(*) from numbers where epoch > " + frozen) > 0);
         setSenderTimeout("5s");
         Term successor = run.awaitWorkAfter(frozen);
         setSenderTimeout("0");
@@ -165,7 +165,7 @@ class OrderCaptureTest {
             // Rows keep coming while the second snapshot begins.
             run.await(() -> {
                 run.send(1);
-                return run.count("select count(*) from stored where epoch > " + epoch) > 0;
+                return run.count("select count(*) from numbers where epoch > " + epoch) > 0;
             });
             open.commit();
         }

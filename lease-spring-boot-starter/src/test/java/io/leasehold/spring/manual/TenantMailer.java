@@ -1,0 +1,5 @@
+package io.leasehold.spring.manual;
+
+interface TenantMailer {
+    void sendReport(String tenant);
+}
