@@ -246,7 +246,7 @@ final class Site implements AutoCloseable {
 
         @LeaderOnly(catchUp = "1h")
         @Scheduled(cron = "0 * * * * *", zone = "UTC")
-        @Transactional
+        @Transactional(noRollbackFor = IOException.class)
         public void write() throws IOException {
             if (site.failsRun()) {
                 throw new IOException("The disk is full");

@@ -55,7 +55,7 @@ record Trial(String url, Class<?> bean, Body body, boolean shutsDown) {
     static class TransactionalJob extends Job {
         @Override
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             step.run();
         }

@@ -36,7 +36,7 @@ class JobBesideHandlerTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }

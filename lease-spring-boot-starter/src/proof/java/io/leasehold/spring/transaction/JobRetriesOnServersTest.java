@@ -42,7 +42,7 @@ class JobRetriesOnServersTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }

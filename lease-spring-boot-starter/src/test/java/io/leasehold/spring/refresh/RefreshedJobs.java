@@ -47,7 +47,7 @@ final class RefreshedJobs {
     static class CatchUp extends Job {
         @Override
         @LeaderOnly(catchUp = "6h")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Scheduled(cron = CRON, zone = "UTC")
         public void run() throws Exception {
             work.run();

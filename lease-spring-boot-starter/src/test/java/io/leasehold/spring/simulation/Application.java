@@ -130,7 +130,7 @@ final class Application {
 
     /** Each of the three has an effect only if the scenario enables it. */
     @Retention(RetentionPolicy.RUNTIME)
-    @Transactional
+    @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
     @Retryable(maxRetries = 1, delay = 0)
     @interface Advised {}
 

@@ -200,7 +200,7 @@ class TestJobsTest {
     class Report {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 22 1 1 *", zone = "UTC")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         void send() throws Exception {
             ScheduledTime.current().ifPresent(times::add);
             body.call();

@@ -64,7 +64,7 @@ class CatchUpJobTest {
     static class InTransaction extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }
@@ -81,7 +81,7 @@ class CatchUpJobTest {
     static class Retried extends WithWork {
         @LeaderOnly(catchUp = "${late:6h}")
         @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "${zone:}")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Async
         @Retryable(delay = 0)
         public void run() throws Exception {

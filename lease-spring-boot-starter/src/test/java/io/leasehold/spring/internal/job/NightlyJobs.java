@@ -37,7 +37,7 @@ final class NightlyJobs {
     static class CaughtUpCron extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }
@@ -55,7 +55,7 @@ final class NightlyJobs {
     static class CaughtUpRate extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(fixedRateString = "24h", initialDelayString = "2h")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }

@@ -25,7 +25,7 @@ class OneTimeJobTest {
     static class ForTheFleet extends WithWork {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(initialDelayString = "2h")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }

@@ -69,7 +69,7 @@ class OverlappingCommitsTest {
     public static class Job extends WithWork {
         @LeaderOnly(catchUp = "6h", allowOverlap = true)
         @Scheduled(cron = "0 0 * * * *", zone = "UTC")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Async
         @Retryable(delay = 0)
         public void overlap() throws Exception {

@@ -38,7 +38,7 @@ class RejectedRunTest {
     public static class Job extends WithWork {
         @LeaderOnly(catchUp = "10m")
         @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Async("pool")
         public void run() throws Exception {
             work.run();

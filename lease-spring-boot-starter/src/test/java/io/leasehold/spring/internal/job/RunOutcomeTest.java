@@ -146,7 +146,7 @@ class RunOutcomeTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Retryable(delay = 0)
         public void retried() throws Exception {
             work.run();

@@ -313,7 +313,7 @@ class StoreFailureTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         @Async
         public void run() throws Exception {
             work.run();

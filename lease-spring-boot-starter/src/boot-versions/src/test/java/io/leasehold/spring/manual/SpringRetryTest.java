@@ -40,7 +40,7 @@ class SpringRetryTest {
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
         @Retryable(backoff = @Backoff(delay = 1))
-        @Transactional
+        @Transactional(noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
         public void send() throws Exception {
             work.run();
         }
