@@ -208,6 +208,10 @@
           <artifactId>spring-boot-starter-aop</artifactId>
         </dependency>
         <dependency>
+          <groupId>jakarta.transaction</groupId>
+          <artifactId>jakarta.transaction-api</artifactId>
+        </dependency>
+        <dependency>
           <groupId>org.springframework.retry</groupId>
           <artifactId>spring-retry</artifactId>
         </dependency>

@@ -2,37 +2,37 @@ package io.leasehold.spring.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.leasehold.spring.LeaderLifecycle;
 import io.leasehold.spring.ListenersStatus.Stage;
+import io.leasehold.spring.manual.RecipeProcesses.Source;
 import io.leasehold.spring.manual.RecipeProcesses.Term;
 import io.leasehold.spring.transaction.Database;
-import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
-import io.leasehold.spring.manual.RecipeProcesses.Source;
 import java.io.IOException;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.util.StringUtils;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.util.StringUtils;
 
 /** The recipes for jobs on database servers, in several JVMs, through a kill and a freeze. */
 class JobRecipesTest {
@@ -136,8 +136,8 @@ class JobRecipesTest {
             killAndFreeze(run);
 
             run.await(() -> run.stored().containsAll(run.sent()));
-            assertThat(run.stored()).doesNotContain(0L).doesNotHaveDuplicates();
-            assertThat(run.stored()).filteredOn(number -> number < 0).hasSizeGreaterThan(1);
+            run.await(() -> run.count("select count(*) from numbers where number < 0") > 2);
+            assertThat(run.stored()).doesNotContain(Long.MIN_VALUE).doesNotHaveDuplicates();
             run.assertOnlyLeadersHaveStored();
         }
     }
@@ -252,7 +252,7 @@ class JobRecipesTest {
             return tenant -> {
                 switch (tenant) {
                     case FAILING -> {
-                        program.store(0);
+                        program.store(Long.MIN_VALUE);
                         throw new IllegalStateException("The tenant has no address");
                     }
                     case FREQUENT ->

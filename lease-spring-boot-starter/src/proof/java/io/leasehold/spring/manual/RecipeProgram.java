@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.WebApplicationType;
@@ -67,7 +67,8 @@ class RecipeProgram {
     /** Also stores who has stored the number, and in whose term. The delay lets most faults hit an open transaction. */
     void store(long number) {
         // A statement of its own, because MySQL would lock the rows that an insert selects.
-        long epoch = jdbc.sql("select max(epoch) from lease_state").query(Long.class).single();
+        long epoch =
+                jdbc.sql("select max(epoch) from lease_state").query(Long.class).single();
         jdbc.sql("insert into numbers (number, process, epoch) values (?, ?, ?)")
                 .params(number, process, epoch)
                 .update();

@@ -77,7 +77,10 @@ class JobsAtSnapshotIsolationTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
-        @Transactional(isolation = Isolation.REPEATABLE_READ, noRollbackFor = Exception.class, rollbackFor = RuntimeException.class)
+        @Transactional(
+                isolation = Isolation.REPEATABLE_READ,
+                noRollbackFor = Exception.class,
+                rollbackFor = RuntimeException.class)
         public void run() throws Exception {
             work.run();
         }

@@ -27,17 +27,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.scheduling.config.ScheduledTaskHolder;
-import org.springframework.scheduling.support.NoOpTaskScheduler;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.support.NoOpTaskScheduler;
 
 /** One jar runs as a web application, as a worker that has the scheduler, and from the command line. */
 @NullMarked
@@ -80,7 +80,8 @@ class CandidateTest {
         try (Replica staging = startWithSwitch(false, listener)) {
             await().until(listener::isRunning);
 
-            assertThat(staging.context().getBeansOfType(ScheduledTaskHolder.class)).isEmpty();
+            assertThat(staging.context().getBeansOfType(ScheduledTaskHolder.class))
+                    .isEmpty();
             assertThat(runs).hasValue(0);
         }
         try (Replica production = startWithSwitch(true, listener)) {

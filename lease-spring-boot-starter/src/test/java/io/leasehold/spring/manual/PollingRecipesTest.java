@@ -131,10 +131,7 @@ class PollingRecipesTest {
 
     private Instance start() {
         return cluster.start(
-                new ManualScheduler(JobCluster.at("01 00:00")),
-                TenantReports.class,
-                ReportRequests.class,
-                Beans.class);
+                new ManualScheduler(JobCluster.at("01 00:00")), TenantReports.class, ReportRequests.class, Beans.class);
     }
 
     private static int request(Instance instance, String tenant) {

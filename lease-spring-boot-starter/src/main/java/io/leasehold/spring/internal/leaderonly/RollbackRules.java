@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
@@ -56,20 +57,25 @@ record RollbackRules(ConfigurableListableBeanFactory beans, Object bean) {
 
     /** Asks the interceptors themselves, because their sources have the application's global rules. */
     private Stream<TransactionAttribute> transactionsOf(LeaderOnlyMethod job) {
-        Stream<Object> ofProxies = Stream.iterate(bean, Advised.class::isInstance, AopProxyUtils::getSingletonTarget)
-                .flatMap(proxy -> Stream.of(((Advised) proxy).getAdvisors()))
-                .filter(advisor -> applies(advisor, job))
-                .map(Advisor::getAdvice);
+        Stream<Object> ofProxies =
+                advisorsOf(bean).filter(advisor -> applies(advisor, job)).map(Advisor::getAdvice);
         Stream<Object> woven = Stream.of(
                         TransactionManagementConfigUtils.TRANSACTION_ASPECT_BEAN_NAME,
                         TransactionManagementConfigUtils.JTA_TRANSACTION_ASPECT_BEAN_NAME)
                 .flatMap(name -> Stream.ofNullable(beans.getSingleton(name)));
         return Stream.concat(ofProxies, woven)
                 .filter(TransactionAspectSupport.class::isInstance)
-                .flatMap(advice -> Stream.ofNullable(((TransactionAspectSupport) advice).getTransactionAttributeSource()))
+                .flatMap(advice ->
+                        Stream.ofNullable(((TransactionAspectSupport) advice).getTransactionAttributeSource()))
                 .flatMap(source -> Stream.ofNullable(source.getTransactionAttribute(job.method(), job.type())))
                 .filter(transaction ->
                         !transaction.isReadOnly() && BEGINNING.contains(transaction.getPropagationBehavior()));
+    }
+
+    private static Stream<Advisor> advisorsOf(@Nullable Object object) {
+        return object instanceof Advised proxy
+                ? Stream.concat(Stream.of(proxy.getAdvisors()), advisorsOf(AopProxyUtils.getSingletonTarget(proxy)))
+                : Stream.empty();
     }
 
     private static boolean applies(Advisor advisor, LeaderOnlyMethod job) {

@@ -183,7 +183,9 @@ final class ScheduledMethods {
 
     /** An instance that leads without a scheduler keeps the jobs from running anywhere. A no-op scheduler declares that intent. */
     void requireScheduling() {
-        if (hasBean(ScheduledAnnotationBeanPostProcessor.class) || hasBean(NoOpTaskScheduler.class) || !mayLeadInProduction()) {
+        if (hasBean(ScheduledAnnotationBeanPostProcessor.class)
+                || hasBean(NoOpTaskScheduler.class)
+                || !mayLeadInProduction()) {
             return;
         }
         List<String> jobs = configurer.activeJobs();

@@ -42,8 +42,10 @@ class RunAtStartupTest {
             assertThat(next.jobs())
                     .filteredOn(job -> job.name().equals(NightlyJobs.NAME))
                     .singleElement()
-                    .returns(recorded.schedule(), JobStatus::schedule)
-                    .returns(recorded.lastRun(), JobStatus::lastRun);
+                    .satisfies(job -> {
+                        assertThat(job.schedule()).isEqualTo(recorded.schedule());
+                        assertThat(job.lastRun()).isNotNull().isEqualTo(recorded.lastRun());
+                    });
 
             next.rest().resume().runUntil("01 04:00");
             assertThat(cluster.runs()).hasSize(2);

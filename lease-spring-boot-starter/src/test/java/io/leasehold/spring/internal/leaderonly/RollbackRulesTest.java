@@ -54,17 +54,42 @@ class RollbackRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Plain.class, OnClass.class, OnInterface.class, CatchUpOnClass.class, OneTime.class, NewTransaction.class, OnlySubclassCovered.class, OneOfTwoCovered.class})
+    @ValueSource(
+            classes = {
+                Plain.class,
+                OnClass.class,
+                OnInterface.class,
+                CatchUpOnClass.class,
+                OneTime.class,
+                NewTransaction.class,
+                OnlySubclassCovered.class,
+                OneOfTwoCovered.class
+            })
     void aCheckedExceptionWithoutARuleIsRefused(Class<?> job) {
         assertThat(problemsWith(Transactions.class, job))
                 .singleElement()
                 .asString()
-                .contains(job.getName() + ".run", " rollbackFor = IOException.class", "noRollbackFor = IOException.class")
+                .contains(
+                        job.getName() + ".run", " rollbackFor = IOException.class", "noRollbackFor = IOException.class")
                 .doesNotContain("TimeoutException");
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {RollsBack.class, BothCovered.class, ByName.class, JakartaCovered.class, AbstractCovered.class, Unchecked.class, ReadOnly.class, Supports.class, NotSupported.class, NoTransaction.class, NoCatchUp.class, SwitchedOff.class})
+    @ValueSource(
+            classes = {
+                RollsBack.class,
+                BothCovered.class,
+                ByName.class,
+                JakartaCovered.class,
+                AbstractCovered.class,
+                Unchecked.class,
+                ReadOnly.class,
+                Supports.class,
+                NotSupported.class,
+                NoTransaction.class,
+                NoCatchUp.class,
+                SwitchedOff.class
+            })
     void aJobThatCannotCommitHalfARunByAccidentStarts(Class<?> job) {
         assertThat(problemsWith(Transactions.class, job)).isEmpty();
     }
