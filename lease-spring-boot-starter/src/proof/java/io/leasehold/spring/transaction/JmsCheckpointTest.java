@@ -142,7 +142,7 @@ class JmsCheckpointTest {
 
         @LeaderOnly(catchUp = "6h")
         @Scheduled(cron = "0 0 2 * * *")
-        @Transactional("jms")
+        @Transactional(value = "jms", rollbackFor = Exception.class)
         public void run() throws Exception {
             work.run();
         }

@@ -2,16 +2,17 @@ package io.leasehold.spring.internal.container;
 
 import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Makes a context that stops or pauses wait for long jobs before it stops any other bean. In the phase of {@link EarlyStop},
  * the listeners would already have stopped, and no instance would do their work during the wait. Thread-safe.
  */
-public final class LongRunStop implements SmartLifecycle, BeanNameAware {
+public final class LongRunStop implements SmartLifecycle, BeanNameAware, ApplicationListener<ContextRefreshedEvent> {
     private final ConfigurableListableBeanFactory beans;
     private String beanName = "";
-    private volatile boolean running;
 
     public LongRunStop(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -24,7 +25,7 @@ public final class LongRunStop implements SmartLifecycle, BeanNameAware {
 
     /** Many listeners share this bean's phase, in which only a dependency defines the order. */
     @Override
-    public void start() {
+    public void onApplicationEvent(ContextRefreshedEvent event) {
         for (String name : beans.getBeanNamesForType(SmartLifecycle.class, false, false)) {
             if (!name.equals(beanName)
                     && beans.getSingleton(name) instanceof SmartLifecycle other
@@ -32,17 +33,24 @@ public final class LongRunStop implements SmartLifecycle, BeanNameAware {
                 beans.registerDependentBean(name, beanName);
             }
         }
-        running = true;
+    }
+
+    /** Spring would first start all that this bean depends on, including work that only a leader may start. */
+    @Override
+    public boolean isAutoStartup() {
+        return false;
     }
 
     @Override
+    public void start() {}
+
+    @Override
     public void stop() {
-        running = false;
         beans.getBeanProvider(EarlyStop.class).ifUnique(EarlyStop::awaitLongRuns);
     }
 
     @Override
     public boolean isRunning() {
-        return running;
+        return beans.getBeanProvider(EarlyStop.class).stream().anyMatch(EarlyStop::isRunning);
     }
 }

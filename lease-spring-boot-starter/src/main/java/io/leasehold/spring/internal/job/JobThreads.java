@@ -53,10 +53,12 @@ public final class JobThreads {
     private static OwnThread in(TaskScheduler scheduler, String name, JobDefinition job) {
         Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(scheduler), scheduler);
         boolean hasThreadPerTask = target instanceof SimpleAsyncTaskScheduler;
-        if (target instanceof NoOpTaskScheduler || (hasThreadPerTask && !isScheduledWithFixedDelay(job))) {
+        boolean isThrottled = target instanceof SimpleAsyncTaskScheduler simple && simple.isThrottleActive();
+        boolean usesPool = !hasThreadPerTask || isScheduledWithFixedDelay(job);
+        if (target instanceof NoOpTaskScheduler || (!usesPool && !isThrottled)) {
             return new OwnThread(scheduler);
         }
-        if (executorOf(target) instanceof ScheduledThreadPoolExecutor pool) {
+        if (usesPool && executorOf(target) instanceof ScheduledThreadPoolExecutor pool) {
             return new OwnThread(scheduler, pool, !hasThreadPerTask);
         }
         LOG.warn(

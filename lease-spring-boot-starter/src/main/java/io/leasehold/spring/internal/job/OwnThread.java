@@ -1,7 +1,9 @@
 package io.leasehold.spring.internal.job;
 
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.TaskScheduler;
 
@@ -33,9 +35,10 @@ record OwnThread(TaskScheduler scheduler, @Nullable ScheduledThreadPoolExecutor 
     }
 
     private static synchronized void grow(ScheduledThreadPoolExecutor pool) {
-        liftMaximum(pool);
         // A pool of size 0 has one thread too.
-        pool.setCorePoolSize(Math.max(1, pool.getCorePoolSize()) + 1);
+        int size = Math.max(1, pool.getCorePoolSize()) + 1;
+        pool.setMaximumPoolSize(Math.max(size, pool.getMaximumPoolSize()));
+        pool.setCorePoolSize(size);
     }
 
     /**
@@ -46,14 +49,18 @@ record OwnThread(TaskScheduler scheduler, @Nullable ScheduledThreadPoolExecutor 
         int size = Math.max(1, pool.getCorePoolSize() - 1);
         pool.setCorePoolSize(size);
         pool.setMaximumPoolSize(size);
-        try {
-            pool.execute(() -> liftMaximum(pool));
-        } catch (RejectedExecutionException shutDown) {
-            liftMaximum(pool);
-        }
+        liftMaximumOnceShrunk(pool);
     }
 
-    private static synchronized void liftMaximum(ScheduledThreadPoolExecutor pool) {
-        pool.setMaximumPoolSize(Integer.MAX_VALUE);
+    private static synchronized void liftMaximumOnceShrunk(ScheduledThreadPoolExecutor pool) {
+        if (pool.getPoolSize() <= pool.getCorePoolSize()) {
+            pool.setMaximumPoolSize(Integer.MAX_VALUE);
+            return;
+        }
+        try {
+            Future<?> unused = pool.schedule(() -> liftMaximumOnceShrunk(pool), 10, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException shutDown) {
+            pool.setMaximumPoolSize(Integer.MAX_VALUE);
+        }
     }
 }

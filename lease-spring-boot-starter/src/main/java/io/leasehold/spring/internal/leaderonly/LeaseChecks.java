@@ -55,7 +55,7 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         }
         boolean isRefused = !LeaderContext.current().isAtWork()
                 && registry.limitOf(annotated).isLongRunning()
-                && lease.admission().refusesLongRun(Caller.UNKNOWN);
+                && lease.admission().refusesLongRun(Caller.UNKNOWN, annotated.shortName());
         Runnable dequeue = isRefused ? null : lease.admission().queueCall();
         if (dequeue == null) {
             throw refusals.refuse(annotated);
@@ -85,7 +85,8 @@ final class LeaseChecks implements MethodInterceptor, ExclusiveCalls {
         LongRuns.Run run = null;
         if (registry.limitOf(annotated).isLongRunning()) {
             run = longRuns.begin(
-                    annotated.shortName(), () -> nested || !lease.admission().refusesLongRun(caller));
+                    annotated.shortName(),
+                    () -> nested || !lease.admission().refusesLongRun(caller, annotated.shortName()));
             if (run == null) {
                 return decline(invocation, annotated, lease, nested);
             }

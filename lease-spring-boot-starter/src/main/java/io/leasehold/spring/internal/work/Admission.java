@@ -142,15 +142,13 @@ public final class Admission {
 
     /**
      * Whether a hand-over keeps a long job from beginning. Work can pass a call to any thread, so an unknown caller is
-     * refused only if no other work is running.
+     * refused only if nothing but that job is running.
      *
      * @param caller not the leader's work
      */
-    public boolean refusesLongRun(Caller caller) {
+    public boolean refusesLongRun(Caller caller, String method) {
         return isHandingOver()
-                && (caller == Caller.SCHEDULER
-                        || !(isEnding()
-                                || isWorkRunningBeside(longRuns.running().size())));
+                && (caller == Caller.SCHEDULER || !(isEnding() || isWorkRunningBeside(longRuns.countOf(method))));
     }
 
     /**

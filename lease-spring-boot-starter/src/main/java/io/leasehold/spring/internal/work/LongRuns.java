@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The jobs of one lease that are {@code longRunning}, and their calls, whoever has made them. Thread-safe. */
 public final class LongRuns {
-    /** @param end completes when the call has returned */
+    /** One call. Its end completes when it has returned. */
     public record Run(String method, CompletableFuture<Void> end) {}
 
     private final Set<String> jobs = ConcurrentHashMap.newKeySet();
@@ -44,6 +44,10 @@ public final class LongRuns {
             running.remove(run);
         }
         run.end.complete(null);
+    }
+
+    synchronized int countOf(String method) {
+        return (int) running.stream().filter(run -> run.method.equals(method)).count();
     }
 
     public synchronized List<Run> running() {

@@ -54,6 +54,8 @@ import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration
 import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.Lifecycle;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.config.EnableIntegration;
 import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.Pollers;
@@ -292,6 +294,44 @@ class LongJobHandOverTest {
         });
     }
 
+    static class Feed implements Lifecycle {
+        private volatile boolean running;
+
+        @Override
+        public void start() {
+            running = true;
+        }
+
+        @Override
+        public void stop() {
+            running = false;
+        }
+
+        @Override
+        public boolean isRunning() {
+            return running;
+        }
+    }
+
+    static class FeedReader extends Feed implements SmartLifecycle {
+        @Override
+        public boolean isAutoStartup() {
+            return false;
+        }
+    }
+
+    @Test
+    void aRestartStartsNothingThatTheLeadersWorkDependsOn() {
+        ApplicationContextRunner runner = application()
+                .withBean("feed", Feed.class)
+                .withBean("reader", FeedReader.class, FeedReader::new, definition -> definition.setDependsOn("feed"));
+        leading(runner, context -> {
+            context.restart();
+
+            assertThat(context.getBean("feed", Feed.class).isRunning()).isFalse();
+        });
+    }
+
     @Test
     void onlyTheLeadersOwnWorkCanBeginAnotherLongRun() {
         leading(application(), context -> {
@@ -300,7 +340,6 @@ class LongJobHandOverTest {
             CompletableFuture<Void> run = callReport(context);
             leader.lease().stepDown();
 
-            jobs.export();
             assertThatExceptionOfType(NotHolderException.class).isThrownBy(jobs::report);
             assertThatExceptionOfType(NotHolderException.class).isThrownBy(() -> leader.runJob("jobs.export"));
             assertThat(longRuns).hasValue(1);
@@ -308,7 +347,9 @@ class LongJobHandOverTest {
             jobs.call(jobs::export);
             jobs.call(() ->
                     CompletableFuture.runAsync(jobs::export, Workers.SHARED).join());
-            assertThat(longRuns).hasValue(3);
+            // The running long job may have passed this call to another thread.
+            jobs.export();
+            assertThat(longRuns).hasValue(4);
             assertThat(leader.runJob("jobs.rare").outcome()).isEqualTo(JobRun.Outcome.STARTED);
             assertThat(losses()).isEmpty();
 
