@@ -64,16 +64,17 @@ public final class StoredCheckpoints {
         for (MemberState member : members) {
             // An instance that doesn't store its count has assigned all its partitions.
             int other = member.count() != 0 ? member.count() : assigned;
-            if (member.member() != null && other != count && !member.independent() && hasCheckpoints(member)) {
+            if (member.member() != null && other != count && !member.independent() && hasCheckpoints(member, other)) {
                 return OptionalInt.of(other);
             }
         }
         return OptionalInt.empty();
     }
 
-    private boolean hasCheckpoints(MemberState member) {
+    /** An earlier, larger number may have left further checkpoints, which nobody can use or delete. */
+    private boolean hasCheckpoints(MemberState member, int count) {
         return member.assignments().keySet().stream()
-                .filter(partition -> writerOf(partition).equals(Optional.of(member)))
+                .filter(partition -> partition < count && writerOf(partition).equals(Optional.of(member)))
                 .anyMatch(partition -> !ReservedEntries.hide(of(partition)).isEmpty());
     }
 

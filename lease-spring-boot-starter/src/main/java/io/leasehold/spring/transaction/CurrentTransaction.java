@@ -42,7 +42,7 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     /** The manager's transaction object. Null if its begin went unnoticed, as with a manager that isn't a bean. */
     private final @Nullable Object transaction;
 
-    private @Nullable CurrentTransaction enclosing;
+    private final @Nullable CurrentTransaction enclosing;
     private final @Nullable EarlyRollback earlyRollback;
     private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
     private final List<Runnable> afterEnd = new ArrayList<>();
@@ -55,7 +55,9 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     private boolean markedForRollback;
 
     /** Whether a listener container may have begun it, in order to receive a message. */
-    private boolean mayReceive;
+    private final boolean mayReceive;
+
+    private int jobs;
 
     CurrentTransaction(
             @Nullable Object transaction,
@@ -96,21 +98,19 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
 
     /**
      * Whether the thread's work is that of a message which this transaction has received. A rollback then redelivers the
-     * message, and the commit acknowledges it, so the work's checkpoints must not wait for that.
+     * message, and the commit acknowledges it, so the work's checkpoints must not wait for that. Those of a job do, and
+     * later ones must not overtake them.
      */
     boolean deliversWork() {
-        return mayReceive && LeaderContext.current().admittedTerm() != null;
+        return mayReceive
+                && jobs == 0
+                && !hasChanges()
+                && LeaderContext.current().admittedTerm() != null;
     }
 
-    /** A container with chained managers begins this transaction too, before the work shows that there is a message. */
-    void leaveDelivery() {
-        while (enclosing != null && enclosing.deliversWork()) {
-            enclosing = enclosing.enclosing;
-        }
-    }
-
-    void beginJob() {
-        mayReceive = false;
+    /** Counts the jobs that run in it. */
+    void addJobs(int change) {
+        jobs += change;
     }
 
     boolean hasChanges() {

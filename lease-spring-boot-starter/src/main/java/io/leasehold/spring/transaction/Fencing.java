@@ -7,6 +7,7 @@ import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -160,8 +161,10 @@ final class Fencing implements FencingStatus, CallerTransactions {
     }
 
     @Override
-    public void beginJob() {
-        TransactionStack.all().forEach(CurrentTransaction::beginJob);
+    public Runnable beginJob() {
+        List<CurrentTransaction> open = TransactionStack.all().toList();
+        open.forEach(transaction -> transaction.addJobs(1));
+        return () -> open.forEach(transaction -> transaction.addJobs(-1));
     }
 
     @Override

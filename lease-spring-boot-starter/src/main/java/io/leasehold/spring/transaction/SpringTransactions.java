@@ -1,5 +1,6 @@
 package io.leasehold.spring.transaction;
 
+import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
@@ -56,7 +57,6 @@ final class SpringTransactions implements Transactions {
             throw new IllegalStateException("A read-only transaction can't change the state or be fenced."
                     + " Remove readOnly = true, or commit outside of the transaction.");
         }
-        transaction.leaveDelivery();
         JoinedCommit commit = transaction.join(state, fencing);
         if (isOnlyFence) {
             commit.requireFence();
@@ -64,6 +64,10 @@ final class SpringTransactions implements Transactions {
         commit.add(entries, removals);
         if (!isOnlyFence) {
             delayHandOver(transaction, state);
+        }
+        if (!transaction.synchronizes()) {
+            // The work may send nothing in this transaction, and then has no other commit that shows its progress.
+            RunningCalls.markProgress();
         }
         return true;
     }

@@ -51,7 +51,8 @@ final class TransactionStack {
         Map<Object, Object> resources = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
         resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
         frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
-        CurrentTransaction enclosing = enclosing(transaction instanceof JtaTransactionObject);
+        CurrentTransaction enclosing =
+                enclosing(transaction instanceof JtaTransactionObject, !ThreadTransaction.isOfBroker(transaction));
         push(
                 new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status), status.isNewSynchronization()),
                 resources,
@@ -106,7 +107,7 @@ final class TransactionStack {
                 return null;
             }
         }
-        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true), null, true);
+        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true, true), null, true);
         push(unnoticed, Map.of(), false);
         return unnoticed;
     }
@@ -130,7 +131,7 @@ final class TransactionStack {
             }
         }
         CurrentTransaction current = current();
-        return current == null ? enclosing(isInScopeWithoutTransaction()) : current;
+        return current == null ? enclosing(isInScopeWithoutTransaction(), false) : current;
     }
 
     /** The transaction whose checkpoints this thread sees; null if there is none. */
@@ -140,7 +141,7 @@ final class TransactionStack {
             return null;
         }
         CurrentTransaction current = innermost.transaction;
-        return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction()) : current;
+        return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction(), false) : current;
     }
 
     /** The transactions that this thread's statements take part in, even if they have ended. */
@@ -155,14 +156,20 @@ final class TransactionStack {
                 && !TransactionSynchronizationManager.isActualTransactionActive();
     }
 
-    /** The innermost transaction that still receives this thread's rows or messages. */
-    private static @Nullable CurrentTransaction enclosing(boolean suspendsJta) {
+    /**
+     * The innermost transaction that still receives this thread's rows or messages.
+     *
+     * @param forRows whether a database's transaction asks. Its checkpoint commits with its rows, which a broker's rollback
+     *     would otherwise repeat. But it must not overtake a checkpoint that already waits for the broker
+     */
+    private static @Nullable CurrentTransaction enclosing(boolean suspendsJta, boolean forRows) {
         boolean isJtaSuspended = suspendsJta;
         for (Frame frame = INNERMOST.get(); frame != null; frame = frame.outer) {
             CurrentTransaction outer = frame.transaction;
             if (frame.writes
                     && !outer.hasEnded()
                     && !outer.deliversWork()
+                    && !(forRows && outer.isOfBroker() && !outer.hasChanges())
                     && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
                 return outer;
             }

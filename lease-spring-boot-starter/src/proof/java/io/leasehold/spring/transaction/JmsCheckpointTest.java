@@ -288,7 +288,8 @@ class JmsCheckpointTest {
         lead(application(Plain.class), leader -> {
             work.body = () -> {
                 inBroker(outer -> {
-                    inDatabase(leader, inner -> sendUpTo(leader, 1));
+                    sendUpTo(leader, 1);
+                    inDatabase(leader, inner -> sendUpTo(leader, 2));
                     outer.setRollbackOnly();
                 });
                 inDatabase(
@@ -313,19 +314,29 @@ class JmsCheckpointTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void theNextRunWaitsForTheCallersTransaction(boolean withDatabase) {
+    @Test
+    void theCheckpointOfAnInnerDatabaseTransactionCommitsWithItsRows() {
+        lead(application(OnClass.class), leader -> {
+            work.body = () -> {
+                inDatabase(leader, rows -> leader.store(1, () -> {}));
+                throw new IllegalStateException("The quota is used up");
+            };
+
+            assertThatThrownBy(job(leader)::run).hasMessage("The quota is used up");
+
+            assertThat(leader.orders()).containsExactly(1);
+            assertThat(leader.storedState()).containsEntry("last", "1");
+        });
+    }
+
+    @Test
+    void theNextRunWaitsForTheCallersTransaction() {
         lead(application(Plain.class), leader -> {
             work.body = () -> sendUpTo(leader, 2);
             Thread next = new Thread(job(leader));
 
             inBroker(caller -> {
-                if (withDatabase) {
-                    inDatabase(leader, inner -> job(leader).run());
-                } else {
-                    job(leader).run();
-                }
+                job(leader).run();
                 job(leader).run();
                 next.start();
                 await().until(() -> !next.isAlive() || waitsIn(next, "JobPermits"));
@@ -412,8 +423,9 @@ class JmsCheckpointTest {
                         .withBean("incoming", DefaultMessageListenerContainer.class, () -> container)
                         .withPropertyValues("lease.listeners=incoming"),
                 leader -> {
-                    work.body = () -> sendUpTo(leader, 1);
                     listener.body = () -> {
+                        job(leader).run();
+                        work.body = () -> sendUpTo(leader, 1);
                         leader.state().commit("alone", "1");
                         inDatabase(leader, rows -> leader.state().commit("withRows", "1"));
                         job(leader).run();

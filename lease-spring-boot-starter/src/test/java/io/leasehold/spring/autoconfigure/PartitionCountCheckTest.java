@@ -87,6 +87,29 @@ class PartitionCountCheckTest {
         version(4).run(PartitionCountCheckTest::assertCheckpoint);
     }
 
+    private static void commitAll(ApplicationContext context) {
+        await().ignoreExceptions()
+                .untilAsserted(() ->
+                        awaitAll(context).forEach(partition -> partition.state().commit("last", "7")));
+    }
+
+    @Test
+    void theCheckpointsOfAnEarlierLargerNumberDoNotBlockAConversion() {
+        version(8).run(PartitionCountCheckTest::commitAll);
+        version(4, DECLARED).run(PartitionCountCheckTest::commitAll);
+        version(4).run(context -> {
+            awaitAll(context);
+            for (int partition = 0; partition < 4; partition++) {
+                context.getBean(Partitions.class).replaceCheckpoints(partition, Map.of());
+            }
+        });
+
+        version(6).run(context -> {
+            assertThat(context).hasNotFailed();
+            awaitAll(context);
+        });
+    }
+
     @Test
     void aRollingUpdateStopsWhileTheOldVersionGoesOn() {
         version(4).run(old -> {

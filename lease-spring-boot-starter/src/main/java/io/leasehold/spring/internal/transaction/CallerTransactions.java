@@ -11,8 +11,12 @@ public interface CallerTransactions {
      */
     boolean beganBefore(long timeNs);
 
-    /** Notes that a job runs in them. A rollback doesn't repeat a job, so checkpoints wait even for a listener's transaction. */
-    void beginJob();
+    /**
+     * Notes that a job runs in them. A rollback doesn't repeat a job, so checkpoints wait even for a listener's transaction.
+     *
+     * @return to be run once on this thread, after the job
+     */
+    Runnable beginJob();
 
     /** Runs the action on this thread, as soon as no checkpoint waits for one of them. */
     void afterCheckpoints(Runnable action);
