@@ -28,7 +28,7 @@ final class JobRecorder {
     private final RecordEntry entry;
     private final Schedule schedule;
     private final Mode mode;
-    private final boolean recordsBegins;
+    private final RecordRules rules;
     private final Clock clock;
     private final RunCounts counts;
     private final RecordWriter writer;
@@ -45,7 +45,7 @@ final class JobRecorder {
         this.entry = entry;
         this.schedule = schedule;
         this.mode = mode;
-        this.recordsBegins = mode == Mode.RECORDED && schedule instanceof Schedule.Cron;
+        this.rules = new RecordRules(schedule, mode);
         this.clock = clock;
         this.counts = new RunCounts(name, limit);
         this.warnings = new RecordWarnings(name, clock);
@@ -101,7 +101,7 @@ final class JobRecorder {
 
     private synchronized boolean passBefore(Instant time) {
         JobRecord before = latest();
-        record = passing(before, time);
+        record = rules.dueFrom(before, time);
         return !record.equals(before);
     }
 
@@ -146,7 +146,7 @@ final class JobRecorder {
         if (found == null) {
             return new JobRecord(schedule.id(), clock.instant(), first, null, null, false);
         }
-        return recordsBegins ? found : found.withDue(null);
+        return rules.recordsBegins() ? found : found.withDue(null);
     }
 
     /** The record in memory is complete only if no other instance has led in between. */
@@ -158,7 +158,8 @@ final class JobRecorder {
     synchronized boolean isDone(Lease current, Instant time) {
         // A call can be admitted before beginTerm, and its run needs the record too.
         loadRecordOnce(current, time);
-        boolean done = recordsBegins && Objects.requireNonNull(inherited).hasCompleted(time);
+        boolean done =
+                rules.recordsBegins() && Objects.requireNonNull(inherited).hasCompleted(time);
         if (done) {
             LOG.info("{}: the job {} has already run for {}, and is skipped", current, name, time);
         }
@@ -177,11 +178,7 @@ final class JobRecorder {
 
     /** Returns whether the time was still due. The write is left to the caller. */
     boolean pass(Instant time) {
-        return recordsBegins && passBefore(schedule.first(time));
-    }
-
-    private JobRecord passing(JobRecord before, Instant due) {
-        return recordsBegins ? before.withDueFrom(due) : before;
+        return rules.recordsBegins() && passBefore(schedule.first(time));
     }
 
     /** The first time that this term has neither begun nor deliberately skipped. Null if it doesn't know. */
@@ -192,7 +189,7 @@ final class JobRecorder {
     private synchronized void countBegin(Instant time) {
         Instant now = clock.instant();
         warnings.forgetMissed();
-        counts.begin(now, following(time, now));
+        counts.begin(now, rules.following(time, now));
     }
 
     /** Adds the completed run to the thread's transaction, and returns the record that commits with it. */
@@ -243,41 +240,19 @@ final class JobRecorder {
     private synchronized boolean update(
             JobRecord.Run run, boolean methodFailed, @Nullable JobRecord joined, boolean committed) {
         boolean failed = methodFailed || (joined != null && !committed);
-        if (isOvertaken(run.time())) {
+        if (rules.isOvertaken(latest(), run.time())) {
             return failed;
         }
         if (committed) {
             record = Objects.requireNonNull(joined).withDueFrom(latest().due());
         } else {
-            Instant now = clock.instant();
-            record = failed ? passing(latest().withFailure(run, now), following(run, now)) : completed(run);
+            record = failed ? rules.failed(latest(), run, clock.instant()) : completed(run);
         }
         return failed;
     }
 
     private synchronized JobRecord completed(JobRecord.Run run) {
-        Instant time = run.time();
-        JobRecord before = Objects.requireNonNull(record);
-        Instant now = clock.instant();
-        // An overtaken run changes only the field "updated", which later shows whether it has committed.
-        return isOvertaken(time)
-                ? before.withSchedule(before.schedule(), before.next(), now)
-                : passing(before.withCompletion(run, following(run, now), now), following(run, now));
-    }
-
-    private Instant following(JobRecord.Run run, Instant now) {
-        return run.delaysNextTime() ? schedule.after(run.time(), now) : following(run.time(), now);
-    }
-
-    /** Asynchronous runs can end in any order. */
-    private boolean isOvertaken(Instant time) {
-        return isStored() && Objects.requireNonNull(record).hasCompleted(time.plusNanos(1));
-    }
-
-    /** Spring skips the cron times that pass during a run. */
-    private Instant following(Instant time, Instant now) {
-        boolean skips = mode != Mode.CAUGHT_UP && schedule instanceof Schedule.Cron && now.isAfter(time);
-        return schedule.after(skips ? now : time, now);
+        return rules.completed(latest(), run, clock.instant());
     }
 
     synchronized boolean isIdleIn(Lease current) {
@@ -313,13 +288,11 @@ final class JobRecorder {
     }
 
     private synchronized void passSkipped() {
-        Instant now = clock.instant();
-        Instant next = following(Objects.requireNonNull(skipped), now);
+        Instant time = Objects.requireNonNull(skipped);
         skipped = null;
         JobRecord before = record;
         if (before != null) {
-            boolean moves = !before.failed() && next.isAfter(before.next());
-            record = passing(moves ? before.withSchedule(before.schedule(), next, now) : before, next);
+            record = rules.skipped(before, time, clock.instant());
             if (!record.equals(before)) {
                 writer.markChanged();
             }
