@@ -77,10 +77,6 @@ class LongJobHandOverTest {
     private final FakeStream stream = new FakeStream();
     private final MockPubSub pubSub = new MockPubSub();
     private final Replica.Events events = new Replica.Events();
-    private final Runnable work = () -> {
-        longRuns.incrementAndGet();
-        hold.passInterruptibly();
-    };
 
     @TempDir
     Path directory;
@@ -160,6 +156,11 @@ class LongJobHandOverTest {
         }
     }
 
+    private void work() {
+        longRuns.incrementAndGet();
+        hold.passInterruptibly();
+    }
+
     private ApplicationContextRunner application() {
         return new ApplicationContextRunner()
                 .withConfiguration(StarterAutoConfigurations.all())
@@ -172,7 +173,7 @@ class LongJobHandOverTest {
                         "lease.step-down-timeout=1m",
                         "spring.lifecycle.timeout-per-shutdown-phase=1h")
                 .withBean(Replica.Events.class, () -> events)
-                .withBean("jobs", Jobs.class, () -> new Jobs(work));
+                .withBean("jobs", Jobs.class, () -> new Jobs(this::work));
     }
 
     private void leading(ApplicationContextRunner runner, Consumer<ConfigurableApplicationContext> steps) {
@@ -233,7 +234,7 @@ class LongJobHandOverTest {
                                         () -> "order", adapter -> adapter.poller(Pollers.fixedDelay(10)))
                                 .handle(_ -> polls.incrementAndGet())
                                 .get())
-                .withBean(Frequent.class, () -> new Frequent(work, quickRuns::incrementAndGet));
+                .withBean(Frequent.class, () -> new Frequent(this::work, quickRuns::incrementAndGet));
         leading(runner, context -> {
             LeaderLease lease = context.getBean(LeaderLease.class);
             Lease term = lease.current().orElseThrow();
