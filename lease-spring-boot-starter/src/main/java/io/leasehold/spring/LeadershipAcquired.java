@@ -10,7 +10,8 @@ package io.leasehold.spring;
  * such a listener throws, it is retried, and no work begins until it has returned.
  *
  * <p>A listener receives the events of all leases, and its failure holds back the lease of that event. With several
- * leases, check {@link #name()}: another instance may lead the others.
+ * leases, check {@link #name()}: another instance may lead the others. A listener that fails with a {@link
+ * io.leasehold.NotHolderException} then isn't retried, and holds nothing back.
  *
  * <p>An {@code applicationEventMulticaster} bean of the application hides which listener has failed. The leader then
  * steps down, and the next term calls all listeners again.

@@ -102,7 +102,7 @@ class CandidateTest {
 
     @Configuration(proxyBeanMethods = false)
     static class Switch {
-        @Bean
+        @Bean(autowireCandidate = false)
         @ConditionalOnProperty(name = "app.scheduling", havingValue = "false")
         NoOpTaskScheduler noJobs() {
             return new NoOpTaskScheduler();

@@ -1,6 +1,8 @@
 package io.leasehold.spring.internal.container;
 
 import io.leasehold.Lease;
+import io.leasehold.NotHolderException;
+import io.leasehold.internal.Causes;
 import io.leasehold.internal.term.Term;
 import io.leasehold.internal.term.Terms;
 import io.leasehold.spring.LeadershipAcquired;
@@ -19,8 +21,6 @@ import org.slf4j.LoggerFactory;
 final class AcquiredListeners {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipEvents.class);
     private static final String NAME = "a listener of LeadershipAcquired";
-    private static final String CHECK_THE_NAME =
-            ". It receives the events of all leases. If it prepares only another lease's work, check event.name()";
 
     private final LeadershipEvents events;
     private final ContainerGroup group;
@@ -45,10 +45,9 @@ final class AcquiredListeners {
         List<Failure> failures = new ArrayList<>();
         call(() ->
                 failures.addAll(events.publish(new LeadershipAcquired(lease.name(), lease.holder(), lease.epoch()))));
-        for (Failure failure : failures) {
-            String advice = hasOtherLeases.getAsBoolean() ? CHECK_THE_NAME : "";
-            LOG.error("{}: {} failed. No work begins until it succeeds{}", lease, NAME, advice, failure.cause());
-        }
+        failures.removeIf(failure -> needsAnotherLease(failure.cause(), lease));
+        failures.forEach(
+                failure -> LOG.error("{}: {} failed. No work begins until it succeeds", lease, NAME, failure.cause()));
         while (!failures.isEmpty()) {
             if (!awaitNextAttempt(term, failures)) {
                 return;
@@ -65,8 +64,23 @@ final class AcquiredListeners {
             return true;
         } catch (Throwable e) {
             LOG.debug("{}: {} has failed again", term, NAME, e);
-            return false;
+            return needsAnotherLease(e, term);
         }
+    }
+
+    /** The term admits the listener's calls, so a refusal comes from another lease. A retry could wait for that one forever. */
+    private boolean needsAnotherLease(Throwable failure, Lease term) {
+        boolean needs = !term.isSurrendering()
+                && Causes.of(failure).stream().anyMatch(NotHolderException.class::isInstance)
+                && hasOtherLeases.getAsBoolean();
+        if (needs) {
+            LOG.error(
+                    "{}: {} needs another lease, and isn't retried. It receives the events of all leases, so check event.name()",
+                    term,
+                    NAME,
+                    failure);
+        }
+        return needs;
     }
 
     private void call(Runnable listeners) {

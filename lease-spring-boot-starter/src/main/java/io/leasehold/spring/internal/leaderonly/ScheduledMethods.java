@@ -194,8 +194,8 @@ final class ScheduledMethods {
                     "Nothing schedules the jobs " + jobs + ", so no instance would run them while this one leads.",
                     "Add @EnableScheduling. If only other instances should lead, set lease.candidate=false, which also"
                             + " stops the leader's listeners here. Only if no instance of the lease should run any job,"
-                            + " declare a NoOpTaskScheduler bean instead. Don't name it taskScheduler, which pollers"
-                            + " use. To switch one job off, set its cron expression to '-'.");
+                            + " declare a NoOpTaskScheduler with @Bean(autowireCandidate = false) instead. Don't name it"
+                            + " taskScheduler, or pollers would use it. To switch one job off, set its cron expression to '-'.");
         }
     }
 

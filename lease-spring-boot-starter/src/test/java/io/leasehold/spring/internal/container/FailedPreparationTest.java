@@ -21,6 +21,8 @@ import io.leasehold.spring.support.StarterAutoConfigurations;
 import io.leasehold.store.LeaseStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -132,7 +134,7 @@ class FailedPreparationTest {
                             () -> cache.attempts.get() > 2
                                     && !startedLeases(context).isEmpty());
                     assertThat(startedLeases(context)).containsExactly("orders");
-                    assertThat(log).contains("No work begins until it succeeds", "check event.name()");
+                    assertThat(log).contains("No work begins until it succeeds");
 
                     cache.fails = false;
                     clock.advanceUntil(
@@ -140,14 +142,14 @@ class FailedPreparationTest {
                 });
     }
 
-    /** The call is refused until the other lease's listeners have returned. */
+    /** Each lease would otherwise wait for the preparation of the other. */
     @Test
-    void aListenerThatNeedsAnotherLeaseSucceedsOnceThatIsPrepared() {
-        twoLeases().withUserConfiguration(Orders.class, NeedsOrders.class).run(context -> {
+    void listenersThatNeedEachOthersLeaseBlockNone() {
+        twoLeases().withUserConfiguration(Caches.class, Loader.class).run(context -> {
             clock.advanceUntil(
                     Duration.ofMillis(100), () -> startedLeases(context).size() == 2);
 
-            assertThat(context.getBean(Orders.class).loads()).isEqualTo(2);
+            assertThat(context.getBean(Caches.class).loaded()).containsExactlyInAnyOrder("orders", "reports");
         });
     }
 
@@ -160,23 +162,33 @@ class FailedPreparationTest {
         }
     }
 
-    record NeedsOrders(Orders orders) {
+    record Loader(Caches caches) {
         @EventListener(LeadershipAcquired.class)
-        void load() {
-            orders.load();
+        void loadOrders() {
+            caches.loadOrders();
+        }
+
+        @EventListener(LeadershipAcquired.class)
+        void loadReports() {
+            caches.loadReports();
         }
     }
 
-    static class Orders {
-        private final AtomicInteger loads = new AtomicInteger();
+    static class Caches {
+        private final Set<String> loaded = ConcurrentHashMap.newKeySet();
 
         @LeaderOnly(value = "orders", onStandby = LeaderOnly.OnStandby.THROW)
-        void load() {
-            loads.incrementAndGet();
+        void loadOrders() {
+            loaded.add("orders");
         }
 
-        int loads() {
-            return loads.get();
+        @LeaderOnly(value = "reports", onStandby = LeaderOnly.OnStandby.THROW)
+        void loadReports() {
+            loaded.add("reports");
+        }
+
+        Set<String> loaded() {
+            return loaded;
         }
     }
 
