@@ -1,10 +1,7 @@
 package io.leasehold.spring.transaction;
 
 import io.leasehold.spring.internal.transaction.ExpectedFence;
-import io.leasehold.spring.internal.transaction.ThreadTransaction;
-import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -23,9 +20,6 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 /**
  * One Spring transaction of this thread, and the states that have joined it. It passes the transaction's callbacks on to them.
  * {@link TransactionStack} has the transactions around it.
- *
- * <p>The managers of brokers run no callbacks by default. Such a transaction counts as suspended throughout, and {@link
- * TransactionListener} reports its commit and its end.
  */
 final class CurrentTransaction implements TransactionSynchronization, ExpectedFence, Ordered {
 
@@ -45,8 +39,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     private final @Nullable CurrentTransaction enclosing;
     private final @Nullable EarlyRollback earlyRollback;
     private final Map<Transactions.TermState, JoinedCommit> commits = new HashMap<>();
-    private final List<Runnable> afterEnd = new ArrayList<>();
-    private final boolean synchronizes;
     private final long begunNs = System.nanoTime();
     private volatile Phase phase = Phase.OPEN;
     private boolean suspended;
@@ -54,22 +46,13 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     private boolean outcomeUnknown;
     private boolean markedForRollback;
 
-    /** Whether a listener container may have begun it, in order to receive a message. */
-    private final boolean mayReceive;
-
-    private int jobs;
-
     CurrentTransaction(
             @Nullable Object transaction,
             @Nullable CurrentTransaction enclosing,
-            @Nullable EarlyRollback earlyRollback,
-            boolean synchronizes) {
+            @Nullable EarlyRollback earlyRollback) {
         this.transaction = transaction;
         this.enclosing = enclosing;
         this.earlyRollback = earlyRollback;
-        this.synchronizes = synchronizes;
-        this.suspended = !synchronizes;
-        this.mayReceive = isOfBroker() && LeaderContext.current().admittedTerm() == null;
     }
 
     @Nullable
@@ -86,40 +69,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
     @Nullable
     CurrentTransaction enclosing() {
         return enclosing;
-    }
-
-    boolean synchronizes() {
-        return synchronizes;
-    }
-
-    boolean isOfBroker() {
-        return transaction != null && ThreadTransaction.isOfBroker(transaction);
-    }
-
-    /**
-     * Whether the thread's work is that of a message which this transaction has received. A rollback then redelivers the
-     * message, and the commit acknowledges it, so the work's checkpoints must not wait for that. Those of a job do, and
-     * later ones must not overtake them.
-     */
-    boolean deliversWork() {
-        return mayReceive
-                && jobs == 0
-                && !hasChanges()
-                && LeaderContext.current().admittedTerm() != null;
-    }
-
-    /** Counts the jobs that run in it. */
-    void addJobs(int change) {
-        jobs += change;
-    }
-
-    boolean hasChanges() {
-        return commits.values().stream().anyMatch(commit -> !commit.isOnlyFence());
-    }
-
-    /** Runs the action once the changes are written, passed on or dropped. The transaction must not have ended. */
-    void afterEnd(Runnable action) {
-        afterEnd.add(action);
     }
 
     boolean isJta() {
@@ -292,7 +241,7 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
         }
     }
 
-    void end(int reported) {
+    private void end(int reported) {
         if (phase != Phase.ENDED) {
             int status = phase == Phase.DOOMED ? STATUS_ROLLED_BACK : reported;
             phase = Phase.ENDED;
@@ -304,7 +253,6 @@ final class CurrentTransaction implements TransactionSynchronization, ExpectedFe
                 joined.forEach(JoinedCommit::warnOfEarlyRelease);
             }
             joined.forEach(commit -> commit.complete(status == STATUS_COMMITTED));
-            afterEnd.forEach(Runnable::run);
         }
     }
 }

@@ -7,14 +7,11 @@ import io.leasehold.spring.internal.transaction.FencingStatus;
 import io.leasehold.state.Transactions;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -158,20 +155,5 @@ final class Fencing implements FencingStatus, CallerTransactions {
     @Override
     public boolean beganBefore(long timeNs) {
         return !testInMemory && TransactionStack.inUse().anyMatch(transaction -> transaction.beganBefore(timeNs));
-    }
-
-    @Override
-    public Runnable beginJob() {
-        List<CurrentTransaction> open = TransactionStack.all().toList();
-        open.forEach(transaction -> transaction.addJobs(1));
-        return () -> open.forEach(transaction -> transaction.addJobs(-1));
-    }
-
-    @Override
-    public void afterCheckpoints(Runnable action) {
-        Stream.iterate(TransactionStack.forReading(), Objects::nonNull, CurrentTransaction::enclosing)
-                .filter(CurrentTransaction::hasChanges)
-                .findFirst()
-                .ifPresentOrElse(waiting -> waiting.afterEnd(() -> afterCheckpoints(action)), action);
     }
 }

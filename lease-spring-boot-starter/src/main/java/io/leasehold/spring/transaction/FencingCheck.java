@@ -64,7 +64,8 @@ final class FencingCheck implements FencingFindings {
     public Optional<String> methodOutside(StateStore state, List<String> users) {
         TransactionalMethods methods = new TransactionalMethods(beans);
         return methods.areIntercepted()
-                ? methods.ofLeader(users, qualifier -> isOutside(state, qualifier))
+                ? methods.ofLeader(users, qualifier -> isOutside(state, qualifier), method -> true)
+                        .findFirst()
                 : Optional.empty();
     }
 

@@ -30,7 +30,6 @@ final class JoinedCommit {
     private boolean lookedUp;
     private boolean confirmed;
     private boolean ledElsewhere;
-    private boolean delaysHandOver;
 
     /** Set once the transaction has locked the state. */
     private Transactions.@Nullable Ending locked;
@@ -68,14 +67,6 @@ final class JoinedCommit {
     void add(Map<String, String> entries, Set<String> removals) {
         changes.add(entries, removals);
         included = false;
-    }
-
-    /** Makes a hand-over wait until the changes are written or dropped. */
-    void delayHandOver(HandOvers handOvers) {
-        if (!delaysHandOver) {
-            delaysHandOver = true;
-            transaction.afterEnd(handOvers.delay(state));
-        }
     }
 
     /** 3. Locks and writes the state just before the transaction commits. An exception rolls the transaction back. */
@@ -222,9 +213,6 @@ final class JoinedCommit {
     }
 
     private NotFenced reason() {
-        if (!transaction.synchronizes()) {
-            return NotFenced.NOT_SYNCHRONIZED;
-        }
         return enlistment == null
                 ? Fencing.reason(transaction.transaction(), state.database())
                 : NotFenced.OTHER_DATABASE;
@@ -240,7 +228,7 @@ final class JoinedCommit {
 
     /** Null if the transaction can't include the state. */
     private Transactions.@Nullable Enlistment enlistment() {
-        if (!lookedUp && transaction.synchronizes()) {
+        if (!lookedUp) {
             enlistment = fencing.enlist(transaction.transaction(), state);
             lookedUp = true;
         }

@@ -26,8 +26,8 @@ final class LeaseTransactionsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Transactions leaseTransactions(Fencing fencing, ObjectProvider<LeaderLifecycle> leases) {
-        return new SpringTransactions(fencing, new HandOvers(leases));
+    Transactions leaseTransactions(Fencing fencing) {
+        return new SpringTransactions(fencing);
     }
 
     @Bean
@@ -44,6 +44,12 @@ final class LeaseTransactionsAutoConfiguration {
     @ConditionalOnMissingBean
     FencingCheck leaseFencingCheck(Fencing fencing, ConfigurableListableBeanFactory beans) {
         return new FencingCheck(fencing, beans, FencingCheck.STARTUP_TIMEOUT);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    EarlyCheckpoints leaseEarlyCheckpoints(ConfigurableListableBeanFactory beans) {
+        return new EarlyCheckpoints(beans);
     }
 
     @Bean

@@ -145,7 +145,7 @@ final class ManagerCheck {
         }
     }
 
-    private static boolean synchronizes(AbstractPlatformTransactionManager manager) {
+    static boolean synchronizes(AbstractPlatformTransactionManager manager) {
         return manager.getTransactionSynchronization() != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
     }
 

@@ -22,11 +22,10 @@ enum NotFenced {
             "no connection to the state's database is known to take part in the JTA transaction. Make an XA DataSource on that"
                     + " database the primary one, with auto-commit enabled outside transactions"),
     NOT_SYNCHRONIZED(
-            "the transaction manager doesn't synchronize its transactions with the thread, so a checkpoint is written separately."
-                    + " With a broker's manager, that is expected. For a database's manager, call"
-                    + " setTransactionSynchronization(SYNCHRONIZATION_ALWAYS)"),
+            "the transaction manager doesn't synchronize its transactions with the thread, so checkpoints are written at"
+                    + " once. To write them after the commit, call setTransactionSynchronization(SYNCHRONIZATION_ON_ACTUAL_TRANSACTION)"),
     ENCLOSED(
-            "it runs within a transaction of another manager, which may get rows or messages of the same work, so its checkpoint is written"
+            "it runs within a transaction of another manager, which may write rows for the same work, so its checkpoint is written"
                     + " only when the outer transaction commits. Mark the outer transaction as readOnly, or end it first"),
     UNKNOWN_MANAGER(
             "no transaction manager of the application context began the transaction. Declare the manager as a bean"),

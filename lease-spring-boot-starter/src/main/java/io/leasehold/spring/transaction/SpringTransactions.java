@@ -1,15 +1,11 @@
 package io.leasehold.spring.transaction;
 
-import io.leasehold.internal.RunningCalls;
 import io.leasehold.spring.internal.transaction.ThreadTransaction;
 import io.leasehold.spring.internal.work.LeaderContext;
 import io.leasehold.state.Transactions;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -20,11 +16,9 @@ final class SpringTransactions implements Transactions {
             "org.springframework.transaction.interceptor.TransactionAspectSupport$ReactiveTransactionSupport";
 
     private final Fencing fencing;
-    private final HandOvers handOvers;
 
-    SpringTransactions(Fencing fencing, HandOvers handOvers) {
+    SpringTransactions(Fencing fencing) {
         this.fencing = fencing;
-        this.handOvers = handOvers;
     }
 
     /** Lets the current transaction commit only within the state's term, if there is one and it may write. */
@@ -62,23 +56,7 @@ final class SpringTransactions implements Transactions {
             commit.requireFence();
         }
         commit.add(entries, removals);
-        if (!isOnlyFence) {
-            delayHandOver(transaction, state);
-        }
-        if (!transaction.synchronizes()) {
-            // The work may send nothing in this transaction, and then has no other commit that shows its progress.
-            RunningCalls.markProgress();
-        }
         return true;
-    }
-
-    /** No fence stops a broker's commit, so the next leader would send its messages again. */
-    private void delayHandOver(CurrentTransaction innermost, TermState state) {
-        List<CurrentTransaction> awaited = Stream.iterate(innermost, Objects::nonNull, CurrentTransaction::enclosing)
-                .toList();
-        if (awaited.stream().anyMatch(each -> each.isOfBroker() || !each.synchronizes())) {
-            awaited.getLast().join(state, fencing).delayHandOver(handOvers);
-        }
     }
 
     /** Only the body of a transactional method shows on the stack. An operator's callback leaves no trace of its transaction. */

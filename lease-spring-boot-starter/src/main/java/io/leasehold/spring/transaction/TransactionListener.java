@@ -1,9 +1,5 @@
 package io.leasehold.spring.transaction;
 
-import static org.springframework.transaction.support.TransactionSynchronization.STATUS_COMMITTED;
-import static org.springframework.transaction.support.TransactionSynchronization.STATUS_ROLLED_BACK;
-import static org.springframework.transaction.support.TransactionSynchronization.STATUS_UNKNOWN;
-
 import io.leasehold.Lease;
 import io.leasehold.NotHolderException;
 import io.leasehold.internal.RunningCalls;
@@ -97,9 +93,9 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
             return;
         }
         boolean synchronizes = false;
-        if (transaction instanceof DefaultTransactionStatus status && status.isNewTransaction()) {
+        if (transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization()) {
             TransactionStack.begin(status);
-            synchronizes = status.isNewSynchronization();
+            synchronizes = true;
         }
         LeaderContext context = LeaderContext.current();
         Lease term = context.term();
@@ -138,7 +134,7 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
 
     @Override
     public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-        ended(transaction, failure == null ? STATUS_COMMITTED : STATUS_UNKNOWN);
+        ended(transaction, failure == null);
         if (failure == null && !transaction.isReadOnly()) {
             RunningCalls.markProgress();
         }
@@ -146,20 +142,17 @@ final class TransactionListener implements TransactionExecutionListener, BeanPos
 
     @Override
     public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-        ended(transaction, STATUS_ROLLED_BACK);
+        ended(transaction, false);
     }
 
-    private static void ended(TransactionExecution transaction, int outcome) {
-        RunAttempt.noteEnd(transaction, outcome == STATUS_COMMITTED);
+    private static void ended(TransactionExecution transaction, boolean committed) {
+        RunAttempt.noteEnd(transaction, committed);
         CurrentTransaction ended =
                 transaction instanceof DefaultTransactionStatus status ? TransactionStack.of(status) : null;
         if (ended != null) {
-            // Without synchronization, nothing else reports the end of this transaction or removes those within it.
-            TransactionStack.resume(ended);
             TransactionStack.remove(ended);
-            ended.end(outcome);
         }
-        if (outcome != STATUS_COMMITTED) {
+        if (!committed) {
             LeaderContext.current().markIncomplete();
         }
     }

@@ -13,7 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The transactions of this thread. It decides which one a checkpoint belongs to, so that the checkpoint is never ahead of its
- * rows or messages.
+ * rows.
  *
  * <p>Spring shows only the innermost transaction. But a statement takes part in any transaction whose connection is bound to the
  * thread: in one of another manager around it, or in one that has ended and still runs its callbacks.
@@ -22,14 +22,11 @@ final class TransactionStack {
 
     private static final ThreadLocal<@Nullable Frame> INNERMOST = new ThreadLocal<>();
 
-    /**
-     * @param resources the connections and sessions that the transaction's manager has bound to the thread; JTA binds none
-     * @param writes whether it may get rows or messages
-     */
+    /** @param resources the connections and sessions that the transaction's manager has bound to the thread; JTA binds none */
     private record Frame(
             CurrentTransaction transaction,
             Map<Object, Object> resources,
-            boolean writes,
+            boolean writesRows,
             @Nullable Frame outer) {
 
         boolean isBound() {
@@ -51,28 +48,25 @@ final class TransactionStack {
         Map<Object, Object> resources = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
         resources.values().removeIf(resource -> !(resource instanceof ResourceHolder));
         frames().forEach(outer -> resources.entrySet().removeAll(outer.resources.entrySet()));
-        CurrentTransaction enclosing =
-                enclosing(transaction instanceof JtaTransactionObject, !ThreadTransaction.isOfBroker(transaction));
-        push(
-                new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status), status.isNewSynchronization()),
-                resources,
-                !status.isReadOnly());
+        boolean writesRows = !status.isReadOnly() && !ThreadTransaction.isOfBroker(transaction);
+        CurrentTransaction enclosing = enclosing(transaction instanceof JtaTransactionObject);
+        push(new CurrentTransaction(transaction, enclosing, EarlyRollback.of(status)), resources, writesRows);
     }
 
-    private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writes) {
-        INNERMOST.set(new Frame(begun, resources, writes, INNERMOST.get()));
-        if (begun.synchronizes()) {
-            TransactionSynchronizationManager.registerSynchronization(begun);
-        }
+    private static void push(CurrentTransaction begun, Map<Object, Object> resources, boolean writesRows) {
+        INNERMOST.set(new Frame(begun, resources, writesRows, INNERMOST.get()));
+        TransactionSynchronizationManager.registerSynchronization(begun);
     }
 
-    /** Null unless the status has begun a transaction of this thread. */
+    /** Null unless the status has begun the innermost transaction. */
     @SuppressWarnings("ReferenceEquality")
     static @Nullable CurrentTransaction of(DefaultTransactionStatus status) {
-        return status.isNewTransaction()
-                ? all().filter(each -> each.transaction() == status.getTransaction())
-                        .findFirst()
-                        .orElse(null)
+        Frame innermost = INNERMOST.get();
+        return innermost != null
+                        && status.isNewSynchronization()
+                        && status.hasTransaction()
+                        && innermost.transaction.transaction() == status.getTransaction()
+                ? innermost.transaction
                 : null;
     }
 
@@ -107,7 +101,7 @@ final class TransactionStack {
                 return null;
             }
         }
-        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true, true), null, true);
+        CurrentTransaction unnoticed = new CurrentTransaction(null, enclosing(true), null);
         push(unnoticed, Map.of(), false);
         return unnoticed;
     }
@@ -131,7 +125,7 @@ final class TransactionStack {
             }
         }
         CurrentTransaction current = current();
-        return current == null ? enclosing(isInScopeWithoutTransaction(), false) : current;
+        return current == null ? enclosing(isInScopeWithoutTransaction()) : current;
     }
 
     /** The transaction whose checkpoints this thread sees; null if there is none. */
@@ -141,7 +135,7 @@ final class TransactionStack {
             return null;
         }
         CurrentTransaction current = innermost.transaction;
-        return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction(), false) : current;
+        return current.isSuspended() || current.hasEnded() ? enclosing(isInScopeWithoutTransaction()) : current;
     }
 
     /** The transactions that this thread's statements take part in, even if they have ended. */
@@ -156,31 +150,17 @@ final class TransactionStack {
                 && !TransactionSynchronizationManager.isActualTransactionActive();
     }
 
-    /**
-     * The innermost transaction that still receives this thread's rows or messages.
-     *
-     * @param forRows whether a database's transaction asks. Its checkpoint commits with its rows, which a broker's rollback
-     *     would otherwise repeat. But it must not overtake a checkpoint that already waits for the broker
-     */
-    private static @Nullable CurrentTransaction enclosing(boolean suspendsJta, boolean forRows) {
+    /** The innermost transaction that still receives this thread's rows. */
+    private static @Nullable CurrentTransaction enclosing(boolean suspendsJta) {
         boolean isJtaSuspended = suspendsJta;
         for (Frame frame = INNERMOST.get(); frame != null; frame = frame.outer) {
             CurrentTransaction outer = frame.transaction;
-            if (frame.writes
-                    && !outer.hasEnded()
-                    && !outer.deliversWork()
-                    && !(forRows && outer.isOfBroker() && !outer.hasChanges())
-                    && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
+            if (frame.writesRows && !outer.hasEnded() && (outer.isJta() ? !isJtaSuspended : frame.isBound())) {
                 return outer;
             }
             isJtaSuspended |= outer.isJta();
         }
         return null;
-    }
-
-    /** From the innermost to the outermost. */
-    static Stream<CurrentTransaction> all() {
-        return frames().map(Frame::transaction);
     }
 
     private static Stream<Frame> frames() {

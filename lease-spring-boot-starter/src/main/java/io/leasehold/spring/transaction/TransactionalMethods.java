@@ -71,12 +71,12 @@ final class TransactionalMethods {
                 .map(BeanMethod::describe);
     }
 
-    /** Names a writing {@code @LeaderOnly} method of these beans whose qualifier matches. It is empty by default. */
-    Optional<String> ofLeader(List<String> names, Predicate<String> qualifier) {
+    /** Names the writing {@code @LeaderOnly} methods of these beans whose qualifier matches. It is empty by default. */
+    Stream<String> ofLeader(List<String> names, Predicate<String> qualifier, Predicate<Method> filter) {
         return names.stream()
                 .flatMap(name -> methodsOf(name).stream())
-                .filter(method -> method.isLeaderOnly() && qualifier.test(qualifierOf(method)))
-                .findFirst()
+                .filter(method ->
+                        method.isLeaderOnly() && qualifier.test(qualifierOf(method)) && filter.test(method.method()))
                 .map(BeanMethod::describe);
     }
 

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.LongConsumer;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -35,6 +36,9 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration;
 import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizer;
 import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -115,6 +119,62 @@ class KafkaCheckpointTest {
         }
     }
 
+    static class Healthy {
+        private final LeaderState state;
+
+        Healthy(LeaderState state) {
+            this.state = state;
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "-")
+        @Transactional
+        public void onlyReads() {
+            assertThat(state.get("last")).isEmpty();
+        }
+
+        @LeaderOnly
+        @KafkaListener(id = "counter", topics = "${topic}")
+        @Transactional
+        public void listens(String order) {
+            state.commit("seen", order);
+        }
+    }
+
+    /** Sends in a transaction of its own, which has committed before the checkpoint. */
+    @Transactional
+    static class Inheriting {
+        private final KafkaTemplate<String, String> kafka;
+        private final LeaderState state;
+
+        Inheriting(KafkaTemplate<String, String> kafka, LeaderState state) {
+            this.kafka = kafka;
+            this.state = state;
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "-")
+        public void run() {
+            kafka.executeInTransaction(own -> own.send("orders", "1").join());
+            state.commit("last", "1");
+        }
+    }
+
+    static class OnDatabase {
+        private final LeaderState state;
+
+        OnDatabase(LeaderState state) {
+            this.state = state;
+        }
+
+        @LeaderOnly
+        @Scheduled(cron = "-")
+        @Transactional("database")
+        public void byName() {
+            state.commit("last", "1");
+        }
+    }
+
     @BeforeAll
     static void start() throws Exception {
         NODE.start();
@@ -126,8 +186,13 @@ class KafkaCheckpointTest {
     }
 
     @Test
-    void withTheCheckpointInTheTransactionNothingIsLost() {
-        application().withBean(InTransaction.class).run(context -> assertCopies(context, InTransaction.class));
+    void aJobWhoseCheckpointWouldSurviveARollbackIsRefused() {
+        application()
+                .withBean(InTransaction.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("InTransaction.run")
+                        .hasStackTraceContaining("would survive a rollback"));
     }
 
     @Test
@@ -141,6 +206,33 @@ class KafkaCheckpointTest {
                 .withBean(InTransaction.class)
                 .withBean(Synchronization.class)
                 .run(context -> assertCopies(context, InTransaction.class));
+    }
+
+    @Test
+    void aListenerAndAJobWithoutACheckpointStart() {
+        application().withBean(Healthy.class).run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aJobThatOnlyInheritsTheAnnotationStarts() {
+        application()
+                .withBean(Inheriting.class)
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void aJobOnTheDatabaseStartsBesideTheBrokersManager() {
+        DataSource database = new DriverManagerDataSource("jdbc:h2:mem:" + topic);
+        application()
+                .withBean(
+                        "database",
+                        DataSourceTransactionManager.class,
+                        () -> new DataSourceTransactionManager(database),
+                        definition -> definition.setPrimary(true))
+                .withBean(OnDatabase.class)
+                .withBean(InTransaction.class)
+                .withPropertyValues("lease.state.store=file")
+                .run(context -> assertThat(context).hasNotFailed().hasSingleBean(KafkaTransactionManager.class));
     }
 
     static class Synchronization implements TransactionManagerCustomizer<KafkaTransactionManager<?, ?>> {
