@@ -58,6 +58,7 @@ class PartitionDirectoriesTest {
         instance(true, 4).run(PartitionDirectoriesTest::commit);
 
         instance(false, 5)
+                .withPropertyValues("lease.leases.feeds.independent-partitions=true")
                 .run(context ->
                         assertThat(checkpoints(hold(context, 5))).containsExactly("41", "41", "41", "41", "none"));
 

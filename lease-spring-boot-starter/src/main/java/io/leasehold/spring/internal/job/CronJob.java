@@ -127,7 +127,7 @@ final class CronJob extends ScheduledJob {
     }
 
     private ScheduledRun begin(Instant time, boolean isLate, boolean announced) {
-        ScheduledRun run = control.withoutCatchUp(time, isLate, admitted -> true);
+        ScheduledRun run = control.cronRun(time, isLate, took -> runAfterOther(time, took));
         try {
             if (!isCancelled()) {
                 control.run(run);
@@ -140,6 +140,15 @@ final class CronJob extends ScheduledJob {
             }
             called.remove(time);
         }
+    }
+
+    /** Runs that are shorter than the interval catch up, so none of them has to displace the next time. */
+    private void runAfterOther(Instant time, Duration took) {
+        boolean catchesUp = time.plus(took).isBefore(control.schedule().first(time));
+        control.submit(() -> {
+            called.add(time);
+            run(time, catchesUp);
+        });
     }
 
     /** Whether the time is due, and nothing is known that would skip its call. A time in a pause is recorded as skipped. */

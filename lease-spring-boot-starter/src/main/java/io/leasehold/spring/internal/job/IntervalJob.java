@@ -47,7 +47,7 @@ final class IntervalJob extends ScheduledJob {
         noteCall();
         // A preparation is followed by onTerm, which restarts the timer.
         if (!isCancelled() && task.endOfPreparation() == null) {
-            control.run(control.withoutCatchUp(clock.instant(), false, term -> admit(byTimer, term)));
+            control.runWithoutCatchUp(clock.instant(), term -> admit(byTimer, term));
         }
     }
 

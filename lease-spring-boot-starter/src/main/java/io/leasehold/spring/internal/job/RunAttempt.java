@@ -42,8 +42,11 @@ public final class RunAttempt {
 
     private volatile boolean awaitsMethod;
 
-    /** The open transactions that began before the method. Only the attempt's thread uses them. */
-    private final List<Object> aroundMethod = new ArrayList<>();
+    /** The transactions that have begun in the attempt, and haven't ended. Only the attempt's thread uses them. */
+    private final List<Object> open = new ArrayList<>();
+
+    /** Those that were open when the method's latest call began. */
+    private List<Object> aroundMethod = List.of();
 
     private boolean rolledBack;
 
@@ -67,12 +70,9 @@ public final class RunAttempt {
     /** To be called when a transaction of this thread that may write has begun, or has failed to. */
     public static void noteBegin(Object transaction, @Nullable Throwable failure) {
         RunAttempt current = CURRENT.get();
-        if (current == null || !current.awaitsMethod) {
-            return;
-        }
-        if (failure == null) {
-            current.aroundMethod.add(transaction);
-        } else {
+        if (current != null && failure == null) {
+            current.open.add(transaction);
+        } else if (current != null && current.awaitsMethod) {
             current.methodFailure = failure;
         }
     }
@@ -80,7 +80,7 @@ public final class RunAttempt {
     /** To be called when a transaction of this thread has ended. One without the record, such as a broker's, decides too. */
     public static void noteEnd(Object transaction, boolean committed) {
         RunAttempt current = CURRENT.get();
-        if (current != null && current.aroundMethod.remove(transaction) && !current.awaitsMethod) {
+        if (current != null && current.open.remove(transaction) && current.aroundMethod.contains(transaction)) {
             current.rolledBack |= !committed;
         }
     }
@@ -117,6 +117,7 @@ public final class RunAttempt {
     /** Runs the method itself, inside all other advice, and adds the record to its transaction. */
     public @Nullable Object invokeMethod(Lease term, MethodInvocation invocation) throws Throwable {
         awaitsMethod = false;
+        aroundMethod = List.copyOf(open);
         rolledBack = false;
         methodFailure = null;
         try {

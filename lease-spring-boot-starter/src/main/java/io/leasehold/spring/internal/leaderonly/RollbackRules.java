@@ -31,6 +31,7 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
  * commit half a run, which then counts as completed. Only the application knows whether that is right. Requires spring-tx.
  */
 record RollbackRules(ConfigurableListableBeanFactory beans, Object bean) {
+    private static final String JAKARTA_TRANSACTIONAL = "jakarta.transaction.Transactional";
     private static final Set<Integer> BEGINNING = Set.of(
             TransactionDefinition.PROPAGATION_REQUIRED,
             TransactionDefinition.PROPAGATION_REQUIRES_NEW,
@@ -111,7 +112,7 @@ record RollbackRules(ConfigurableListableBeanFactory beans, Object bean) {
     private static LeaseConfigurationException refusal(LeaderOnlyMethod job, List<Class<?>> uncovered) {
         boolean isJakarta = Stream.of(job.method(), job.type())
                 .anyMatch(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)
-                        .isPresent("jakarta.transaction.Transactional"));
+                        .isPresent(JAKARTA_TRANSACTIONAL));
         String rollBack = isJakarta ? "rollbackOn" : "rollbackFor";
         String commit = (isJakarta ? "dontRollbackOn" : "noRollbackFor") + " = " + literalsOf(uncovered);
         if (uncovered.contains(Exception.class)) {

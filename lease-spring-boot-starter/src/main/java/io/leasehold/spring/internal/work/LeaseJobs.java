@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -105,6 +106,11 @@ public final class LeaseJobs {
     private volatile @Nullable Lease term;
     private volatile boolean heldBack;
 
+    /** While jobs are added or begin a term, one with an earlier late run may still follow. */
+    private final AtomicBoolean isAdding = new AtomicBoolean();
+
+    private volatile boolean isBeginning;
+
     /** Adds a job. The factory receives its name, with the first number from {@code first} on that no other job has. */
     public synchronized <J extends Entry> J add(String name, int first, Function<String, J> factory) {
         jobs.values().removeIf(Entry::isCancelled);
@@ -114,6 +120,7 @@ public final class LeaseJobs {
         }
         String unique = numbered(name, number);
         J job = factory.apply(unique);
+        isAdding.set(true);
         jobs.put(unique, job);
         job.onTerm(term);
         return job;
@@ -174,8 +181,22 @@ public final class LeaseJobs {
                     .flatMap(job -> Stream.ofNullable(job.control()))
                     .forEach(Control::warnOfDroppedRequest);
         }
-        jobs.values().forEach(job -> job.onTerm(current));
-        writeFirstRecords();
+        isBeginning = true;
+        try {
+            jobs.values().forEach(job -> job.onTerm(current));
+            if (current != null) {
+                writeFirstRecords(current);
+            }
+        } finally {
+            isBeginning = false;
+        }
+        startLateRuns();
+    }
+
+    private void startLateRuns() {
+        if (!isBeginning && !isAdding.get()) {
+            lateRuns.start();
+        }
     }
 
     /**
@@ -187,7 +208,8 @@ public final class LeaseJobs {
         if (current != null) {
             writeFirstRecords(current);
         }
-        lateRuns.start();
+        isAdding.set(false);
+        startLateRuns();
     }
 
     private void writeFirstRecords(Lease current) {
@@ -219,7 +241,10 @@ public final class LeaseJobs {
 
     /** Calls {@link #writeRecords} for the current term, on a worker, and starts late runs. To be called periodically. */
     public void writeRecordsOn(Executor workers) {
-        lateRuns.start();
+        // A series of jobs never ends if other code has removed one of its tasks.
+        if (!isAdding.getAndSet(false)) {
+            startLateRuns();
+        }
         Lease current = term;
         if (current != null
                 && jobs.values().stream().anyMatch(job -> job.recorder().isUnwritten())

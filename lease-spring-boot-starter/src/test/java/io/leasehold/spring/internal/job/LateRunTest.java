@@ -276,6 +276,28 @@ class LateRunTest {
         assertThat(cluster.runs()).containsExactly(at("01 02:00"), at("01 02:01"), at("01 02:02"));
     }
 
+    @Test
+    void aTimeThatAnotherRunHasPostponedWaitsForItsRecordToo() {
+        Instance leader = cluster.lead("01 01:59:55", RegularJobTest.Nightly.class);
+        ManualScheduler scheduler = leader.scheduler();
+        cluster.inEachRun(() -> {
+            cluster.inEachRun(() -> {});
+            setStateAvailable(false);
+            scheduler.clock().skip(Duration.ofSeconds(10));
+            scheduler.dispatchNext(call -> CompletableFuture.runAsync(call).join());
+        });
+        leader.lifecycle().runJob(NightlyJobs.NAME, at("01 01:59:55"));
+        assertThat(scheduler.dispatchNext(Runnable::run)).isTrue();
+        leader.runUntil("01 02:00:10");
+        assertThat(cluster.attempts()).hasSize(1);
+        setStateAvailable(true);
+        cluster.kill(leader);
+
+        cluster.lead("01 02:01", RegularJobTest.Nightly.class).runUntil("01 02:02");
+
+        assertThat(cluster.runs()).containsExactly(at("01 01:59:55"), at("01 02:00"));
+    }
+
     /** Otherwise each would make the next one wait, and the jobs would stay late. */
     @Test
     void runsOnTimeDoNotWaitForEachOthersEnd() {
