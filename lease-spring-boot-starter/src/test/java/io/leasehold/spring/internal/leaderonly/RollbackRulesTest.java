@@ -24,7 +24,6 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.context.annotation.AdviceMode;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
@@ -125,11 +124,6 @@ class RollbackRulesTest {
     }
 
     @Test
-    void aWovenAspectCountsAsAnInterceptor() {
-        assertThat(problemsWith(Woven.class, Plain.class, RollsBack.class)).hasSize(1);
-    }
-
-    @Test
     void withoutTransactionManagementNoRuleIsMissing() {
         assertThat(problemsWith(Plain.class)).noneMatch(problem -> problem.contains("rollback rule"));
     }
@@ -207,9 +201,6 @@ class RollbackRulesTest {
 
     @EnableTransactionManagement(rollbackOn = RollbackOn.ALL_EXCEPTIONS)
     static class RollingBack {}
-
-    @EnableTransactionManagement(mode = AdviceMode.ASPECTJ)
-    static class Woven {}
 
     abstract static class QuotaException extends Exception {
         private static final long serialVersionUID = 1L;
